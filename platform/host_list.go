@@ -3,10 +3,12 @@ package platform
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/words/hostlist"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -16,6 +18,17 @@ import (
 func isHostList(source string) bool {
 	_, err := os.Stat(source)
 	return err != nil && strings.Contains(source, ",")
+}
+
+// rejectNamesWithoutComma returns an error for the first source that is neither a file nor a list, and may be meant as a list.
+func rejectNamesWithoutComma(sources []string) error {
+	for _, source := range sources {
+		isPath := strings.Contains(source, "/") && !strings.Contains(source, "://")
+		if _, err := os.Stat(source); err != nil && !isPath && !isHostList(source) {
+			return fmt.Errorf("%w; if you have no inventory, %s", err, hostlist.Advice(source))
+		}
+	}
+	return nil
 }
 
 // readHostLists returns an inventory without Carbonio's groups that has the hosts of all lists.
@@ -41,8 +54,7 @@ func readHostLists(lists []string) (*Inventory, error) {
 	for _, item := range items {
 		// Carbonio knows a node by its full name, which a list cannot state beside an address.
 		if name, _ := cutPortSuffix(item); !IsValidFQDN(name) {
-			return nil, fmt.Errorf("%q is not a full host name such as mbox.example.com; "+
-				"if a node's name does not resolve yet, give its address in /etc/hosts or ~/.ssh/config", item)
+			return nil, explainInvalidListItem(item, name)
 		}
 
 		names, vars, err := parser.expandAndCountHosts(item)
@@ -52,6 +64,15 @@ func readHostLists(lists []string) (*Inventory, error) {
 		parser.addHosts(names, vars, 0)
 	}
 	return parser.inventory, nil
+}
+
+// explainInvalidListItem returns the error for an item whose name, which is the part before any port, is no full host name.
+func explainInvalidListItem(item, name string) error {
+	advice := hostlist.Advice(item)
+	if _, err := netip.ParseAddr(name); err == nil || isValidDNSLabel(name) {
+		advice += "; if a node's name does not resolve yet, give its address in /etc/hosts or ~/.ssh/config"
+	}
+	return fmt.Errorf("%q is not a full host name; %s", item, advice)
 }
 
 // asHostList returns the topology of an inventory that is only a list of names. Its nodes have no components, except that

@@ -28,12 +28,16 @@ func TestWrongHostLists(t *testing.T) {
 	for source, want := range map[string]string{
 		",":                      "names no host",
 		"core,mbox":              `"core" is not a full host name`,
-		"10.0.0.1,":              "not a full host name",
-		"root@a.example.com,":    "not a full host name",
-		"mbox[1:2].example.com,": "not a full host name",
+		"10.0.0.1,":              "give its address in /etc/hosts",
+		"root@a.example.com,":    "-- --user NAME",
+		"mbox[1:2].example.com,": "each node's full name",
 		"-oProxy.example.com,":   "not a full host name",
 		"a.example.com:99999,":   "expected a port",
-		"a.example.com":          "put a comma after it",
+		"a.example.com":          `one node: "-i a.example.com,"`,
+		"a.test b.test":          "commas and no spaces",
+		"a.test;b.test":          "commas and no spaces",
+		"https://a.example.com/": "commas and no spaces",
+		"root@a.example.com":     "-- --user NAME",
 	} {
 		_, err := ReadInventory(source)
 		require.ErrorContains(t, err, want, source)

@@ -27,6 +27,9 @@ const (
 //
 // A list of host names with commas may take the place of a path; see [Topology.HostList].
 func ReadInventory(paths ...string) (*Inventory, error) {
+	if err := rejectNamesWithoutComma(paths); err != nil {
+		return nil, err
+	}
 	if slices.ContainsFunc(paths, isHostList) {
 		return readHostLists(paths)
 	}
@@ -93,9 +96,6 @@ func (l *inventoryLoader) findInventoryFiles(paths []string) error {
 // collectFiles appends the inventory files at or below path to l.inventoryFiles, in Ansible's reading order.
 func (l *inventoryLoader) collectFiles(path string, depthLeft int) error {
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) && IsValidFQDN(path) && strings.Count(path, ".") > 1 {
-		return fmt.Errorf("%w; if this is the name of a host, put a comma after it", err)
-	}
 	if err != nil {
 		return err
 	}

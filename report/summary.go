@@ -190,6 +190,16 @@ func listMissingSettings(report Report) string {
 	return strings.Join(names, ", ")
 }
 
+// hasInventoryWithoutRoles reports whether the inventory has several nodes and no Carbonio group, so that it shows no scenario.
+func (r Report) hasInventoryWithoutRoles() bool {
+	for _, node := range r.Platform.Nodes {
+		if len(node.Components) > 0 {
+			return false
+		}
+	}
+	return r.Run.Inventory != "" && len(r.Platform.Nodes) > 1
+}
+
 // headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether
 // Carbonio is installed, the Carbonio release, and the configuration files.
 func headerFacts(report Report) []string {
@@ -203,7 +213,7 @@ func headerFacts(report Report) []string {
 	case len(report.Platform.Nodes) > 0:
 		facts = append(facts, nodeCount)
 	}
-	if scenario := report.Run.Scenario; scenario != "" {
+	if scenario := report.Run.Scenario; scenario != "" && !report.hasInventoryWithoutRoles() {
 		facts = append(facts, scenario.Title())
 	}
 	if len(vantages) > 0 {

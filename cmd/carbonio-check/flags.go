@@ -72,7 +72,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 			return errors.New("--no-config cannot be used with --config")
 		}
 		maps.Copy(opts.FlagSettings, readSettingFlags())
-		return nil
+		return rejectSplitHostList(cmd, suite, opts.InventoryPaths)
 	}
 	help.GroupFlags(flags, optionalCheckFlagGroup)
 

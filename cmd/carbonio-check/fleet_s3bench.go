@@ -25,6 +25,9 @@ For details on the bucket, the access keys and the requirements, run
 		Example: `  carbonio-check fleet s3bench -i inventory -c config.yaml
   carbonio-check fleet s3bench -i inventory -c config.yaml --sizes 4MiB --threads 4 -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := rejectSplitHostList(cmd, suite, opts.InventoryPaths); err != nil {
+				return err
+			}
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return fmt.Errorf("unexpected argument %s; options for ansible-playbook must follow --", args[0])
 			}

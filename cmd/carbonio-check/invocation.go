@@ -28,11 +28,7 @@ func repeatCommand(cmd *cobra.Command) string {
 		words = slices.Insert(words, 0, "sudo")
 	}
 
-	names := cmd.Flags().Args()
-	if dash := cmd.ArgsLenAtDash(); dash >= 0 && cmd.HasParent() {
-		names = names[:dash]
-	}
-	words = append(words, names...)
+	words = append(words, namesBeforeDash(cmd)...)
 
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if group := help.GroupOf(flag); group != outputFlagGroup && group != scheduledFlagGroup && flag.Name != "debug" {
@@ -47,6 +43,15 @@ func repeatCommand(cmd *cobra.Command) string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// namesBeforeDash returns the arguments of cmd without the options that a subcommand passes on to Ansible.
+func namesBeforeDash(cmd *cobra.Command) []string {
+	names := cmd.Flags().Args()
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 && cmd.HasParent() {
+		return names[:dash]
+	}
+	return names
 }
 
 // flagWords returns the arguments that give a flag its present value.
