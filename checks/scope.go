@@ -119,6 +119,8 @@ type Vantage struct {
 	Edition Edition `json:"edition,omitempty"`
 	// Unprivileged is set if the probes are known to have run as a user other than root.
 	Unprivileged bool `json:"unprivileged,omitempty"`
+	// IsImage is set if the probes have read a mounted system image (--root) instead of a running machine.
+	IsImage bool `json:"is_image,omitempty"`
 	// LDAPURL is the node's ldap_url, which lists the LDAP servers that its programs try. It is empty if it is unknown.
 	LDAPURL string `json:"ldap_url,omitempty"`
 }

@@ -173,7 +173,12 @@ type fixOffer struct {
 }
 
 // offerFixFile returns the offer for the report's recommended file, or nil if that would fix nothing.
+// A mounted image gets no offer, because the file would change a running machine instead.
 func (r Report) offerFixFile() *fixOffer {
+	if slices.ContainsFunc(r.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsImage }) {
+		return nil
+	}
+
 	a := r.recommendedAutomator()
 
 	var entries []*problemEntry

@@ -52,6 +52,26 @@ func TestEditsReplaceTheCommandsOfAnAutomatedFix(t *testing.T) {
 	}
 }
 
+func TestOfferFitsTheCommandLine(t *testing.T) {
+	report := reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", editRemedy()))
+
+	report.options.Invocation.Command = "carbonio-check hosts"
+	assert.Equal(t, []string{"carbonio-check hosts -o script=fix.sh", "sudo bash fix.sh"}, report.offerFixFile().Commands)
+
+	report.options.Invocation.ScriptPath = "my fix.sh"
+	assert.Equal(t, []string{"sudo bash 'my fix.sh'"}, report.offerFixFile().Commands)
+}
+
+func TestAnImageIsOfferedNoFixFile(t *testing.T) {
+	for _, vantages := range [][]string{{"a"}, {"a", "b"}} {
+		report := reportOnNodes([]string{"inventory"}, vantages, failureOn("a", "hosts.self", editRemedy()))
+		report.Run.Vantages[0].IsImage = true
+
+		pages := renderScreen(t, report, terminal.Terminal{}) + render(t, WriteHTML, report) + render(t, WriteMarkdown, report)
+		assert.NotRegexp(t, `fix\.(sh|yml)`, pages)
+	}
+}
+
 // A fix is shown by its edits exactly if the file that the ending offers makes it.
 func TestScreenAgreesWithTheOfferedFile(t *testing.T) {
 	withheld := editRemedy()

@@ -84,8 +84,11 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 
 	switch {
 	case machine.Kernel == nil && reported == "":
-		return synchronizedCheck.CouldNotCheck(node.basis, node.name,
-			"%s, and %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
+		kernelErr, timedatectlErr := machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"]
+		if kernelErr == timedatectlErr {
+			return synchronizedCheck.CouldNotCheck(node.basis, node.name, "%s", kernelErr)
+		}
+		return synchronizedCheck.CouldNotCheck(node.basis, node.name, "%s, and %s", kernelErr, timedatectlErr)
 	case node.isSynchronized():
 		return synchronizedCheck.Pass(node.basis, node.name, "the system clock is synchronized")
 	case judgeTimeService(node).Status == checks.Warn && len(machine.Services) == 0:

@@ -141,7 +141,7 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 		return checks.Scope{}, err
 	}
 
-	vantage := checks.Vantage{Phase: b.nodePhase(isInstalled)}
+	vantage := checks.Vantage{Phase: b.nodePhase(isInstalled), IsImage: b.opts.readsAnotherRoot()}
 	vantage.Stage, vantage.IsNamed = b.nodeStage(ctx, isInstalled, hasUnpackaged)
 	if vantage.Release, vantage.ReleaseFrom, err = b.detectRelease(); err != nil {
 		return checks.Scope{}, err
