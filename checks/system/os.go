@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/judge/summary"
@@ -82,6 +83,8 @@ type osData struct {
 	MinimizedErr checks.ProbeError `json:"minimized_unseen,omitzero"`
 	// Unregistered is set if subscription-manager manages the repositories, but the node is not registered with it.
 	Unregistered bool `json:"unregistered,omitempty"`
+	// IsContainerWithoutSystemd is set in a container that has not booted systemd, such as one from "docker run ubuntu".
+	IsContainerWithoutSystemd bool `json:"is_container_without_systemd,omitempty"`
 }
 
 func observeOS(_ context.Context, host checks.Host) (osData, error) {
@@ -91,11 +94,29 @@ func observeOS(_ context.Context, host checks.Host) (osData, error) {
 		Minimized:    minimized,
 		MinimizedErr: checks.ClassifyError(err),
 		Unregistered: isUnregistered(host),
+
+		IsContainerWithoutSystemd: isContainerWithoutSystemd(host),
 	}, nil
 }
 
-// judgeOS returns the finding on whether the node's Carbonio release supports its operating system.
+func isContainerWithoutSystemd(host checks.Host) bool {
+	hasBooted, err := host.Exists("/run/systemd/system") // See sd_booted(3).
+	return err == nil && !hasBooted && systemd.IsInContainer(host)
+}
+
+// judgeOS returns the finding on the operating system, with a note for somebody who tries this program in a container.
+// An image that was exported from a container keeps its markers, but may yet boot systemd.
 func judgeOS(result pernode.Result[osData]) checks.Finding {
+	finding := judgeOSSupport(result)
+	if result.Data.IsContainerWithoutSystemd && !result.Node.IsImage && !isCarbonioInstalled(result.Node) {
+		finding.Notes = append(finding.Notes, result.Vantage+" is a container without systemd, which Carbonio needs. "+
+			`To see a server's report, run "carbonio-check demo --single --broken"`)
+	}
+	return finding
+}
+
+// judgeOSSupport returns the finding on whether the node's Carbonio release supports its operating system.
+func judgeOSSupport(result pernode.Result[osData]) checks.Finding {
 	node, os := result.Vantage, result.Node.OS
 	if os.ID == "" {
 		return osCheck.Unknown(result, node, "/etc/os-release could not be read")
