@@ -135,7 +135,7 @@ func (v probingNode) judgeWrongReplies(
 	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
 	if !onlyMissing && node.AddressFrom == hostsPath {
 		finding = finding.CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name)).
-			WithRemedy(compareWithHostsRemedy(node))
+			WithRemedy(v.disagreementRemedy(node, first))
 	}
 	return finding
 }
@@ -246,6 +246,19 @@ var natRemedy = checks.Fixf("If the node is behind NAT, keep its private address
 	"either configure the resolvers to return the private address (split DNS), or make sure that the nodes can " +
 	"reach the public address. Without NAT, correct the A record.")
 
+// disagreementRemedy returns the remedy for a reply that differs from /etc/hosts. It names the A record to set only if the
+// node's own machine confirms the address in /etc/hosts.
+func (v probingNode) disagreementRemedy(node platform.Node, reply resolverReply) checks.Remedy {
+	address := v.identities[strings.ToLower(node.Name)].Address.String()
+	listed, _ := v.hostsFileAddresses(node)
+
+	isConfirmed := slices.Contains(v.interfaceAddressesOf(node), address) && (len(listed) == 0 || slices.Equal(listed, []string{address}))
+	if !isConfirmed {
+		return compareWithHostsRemedy(node)
+	}
+	return aRecordRemedy(node, address, reply)
+}
+
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
 func compareWithHostsRemedy(node platform.Node) checks.Remedy {
@@ -325,7 +338,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 		Got("%s in /etc/hosts\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in /etc/hosts and in DNS").
-		WithRemedy(compareWithHostsRemedy(node)).
+		WithRemedy(v.disagreementRemedy(node, withAddress[differing])).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
 

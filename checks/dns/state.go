@@ -27,6 +27,8 @@ type probingNode struct {
 	externalNames []externalNamesResult
 	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]string
+	// identities holds the identity of each node, by its lower-case name.
+	identities map[string]checks.Identity
 	// isInstalled is true for the lower-case name of each probed node on which Carbonio is installed.
 	isInstalled map[string]bool
 	// lmtpRoutes holds the routes that the MTAs have to each mailstore behind NAT, by its lower-case name.
@@ -126,6 +128,7 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations, s
 			postfixRelay:       postfixRelays[view.Vantage],
 			externalNames:      externalNames[view.Vantage],
 			interfaceAddresses: interfaceAddresses,
+			identities:         scope.Identities,
 			isInstalled:        isInstalled,
 			lmtpRoutes:         lmtpRoutes,
 		}

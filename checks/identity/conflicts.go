@@ -79,6 +79,7 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 	case lacksAddressInDNS:
 		conflict.Conflict = fmt.Sprintf("%s resolves to %s in DNS, but the machine has %s",
 			s.name, formatAddresses(s.inDNS), formatAddresses(s.onInterfaces))
+		conflict.MayBeOtherMachine = !s.matchesHostsFiles()
 	case s.describeUnconfirmedName(index) != "":
 		conflict.Conflict = s.describeUnconfirmedName(index)
 	case s.similarNameInDNS() != "":
@@ -88,6 +89,12 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 		return checks.Identity{}
 	}
 	return conflict
+}
+
+// matchesHostsFiles reports whether the machine has the node's name, and the only address that the hosts files give the node.
+// An A record that points elsewhere is then stale, and casts no doubt on the machine.
+func (s sources) matchesHostsFiles() bool {
+	return s.hasNodesShortName() && len(s.inHostsFiles) == 1 && s.isOnInterface(s.inHostsFiles[0])
 }
 
 // placeholderDomains are the domains that installers and OpenStack append to a name that has none.

@@ -191,7 +191,7 @@ func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
 	if hasOnlyPublicRecords {
 		return candidates[0], s.facts.InHostsFiles[candidates[0]] > 1
 	}
-	return candidates[0], len(s.inDNS) <= 1
+	return candidates[0], len(s.inDNS) == 0 || slices.Equal(s.inDNS, candidates)
 }
 
 // mainAddress returns the machine's only public address, or else its only private one. It returns the zero address if there

@@ -161,6 +161,23 @@ func TestACloneWithItsOldNameIsStillTheRightMachine(t *testing.T) {
 	assert.Equal(t, "10.0.0.2", describeAddress(identity))
 }
 
+func TestAStaleRecordCastsNoDoubtOnAMachineThatMatchesTheHostsFiles(t *testing.T) {
+	for s, want := range map[statements]string{
+		{hostname: "mbox1.example.com", hostsFiles: "10.0.0.2 10.0.0.2"}: "10.0.0.2 unconfirmed",
+		{hostname: "mbox1.example.com", hostsFiles: "10.0.0.2 10.0.0.9"}: "none",
+		{hostname: "mbox1.example.com", hostsFiles: "10.0.0.9"}:          "none",
+		{hostname: "mbox1.example.net", hostsFiles: "10.0.0.2"}:          "none",
+		{hostname: "ubuntu", hostsFiles: "10.0.0.2"}:                     "none",
+	} {
+		s.interfaces, s.dns = "10.0.0.2", "10.0.0.9"
+		identity := resolveMbox1(t, s, "")
+
+		assert.Equal(t, want, describeAddress(identity), s)
+		assert.Equal(t, want == "none", identity.MayBeOtherMachine, s)
+		assert.NotEmpty(t, identity.Conflict, s)
+	}
+}
+
 func TestAMachineThatBootsAsTheNodeIsTheRightMachine(t *testing.T) {
 	identity := resolveMbox1(t, statements{hostname: "dhcp7.example.net", static: "mbox1.example.com"}, "")
 

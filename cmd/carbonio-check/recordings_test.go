@@ -206,3 +206,13 @@ func TestRecordingEmptyCommand(t *testing.T) {
 func TestRecordingLocalhost(t *testing.T) {
 	assert.Contains(t, judgeRecording(t, "localhost").screen, "PASSED")
 }
+
+// DNS has 10.0.0.99 for mbox, but the machine and all hosts files have 10.0.0.12. The nodes were network namespaces.
+func TestRecordingStaleRecord(t *testing.T) {
+	for _, name := range []string{"stale-record-names", "stale-record-inventory"} {
+		entries, _, _ := strings.Cut(judgeRecording(t, name).screen, "START HERE")
+
+		assert.Equal(t, 1, strings.Count(entries, "mbox.example.com. IN A 10.0.0.12"), name)
+		assert.NotRegexp(t, "may have reached|Compare the node's address", entries, name)
+	}
+}
