@@ -43,6 +43,9 @@ func describeReminders(report Report) []string {
 	versions := []string{joinReminders(reminders, shortNames)}
 	for i := range reminders {
 		reminders[i].Hint = ""
+		if len(reminders[i].FailsOn) > 0 {
+			reminders[i].Reason = "" // Its clause is complete without one.
+		}
 	}
 	versions = append(versions, joinReminders(reminders, shortNames))
 

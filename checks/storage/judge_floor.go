@@ -96,7 +96,6 @@ func (s shortage) evidence() checks.Text {
 	return checks.Textf("%s of %s free on %s%s", amount.Size(s.usage.Free), amount.Size(s.usage.Total), s.Target.Name, s.usage.spareSpaceNote())
 }
 
-// remedy offers no command that extends a volume, because several volumes may need the same spare space.
 func (s shortage) remedy() checks.Remedy {
 	point := s.Target.Name
 	if float64(s.usage.Total) < s.neededGB*bytesPerGB {
@@ -140,8 +139,14 @@ func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystem
 	} else if isWarning(finding) {
 		failure = failure.WithEvidence("also", "%s", finding.Message) // A disk should have to be enlarged only once.
 	}
-	if len(shortages) == 0 {
+
+	switch {
+	case len(shortages) == 0:
 		failure = required.system.WithHowToNameRoles(failure)
+	case len(shortages) == 1 && !isTooSmall:
+		// The command takes all of the volume group's spare space, so it cannot serve several volumes.
+		only := shortages[0]
+		failure = failure.WithRemedy(remedy.Then(only.usage.growRemedy())).CausedBy(freeSpaceCheck.Ref(only.Target.Name))
 	}
 	if l.OptMount.Point != optDir && l.OptBoot.effectiveEntry() != nil {
 		failure = failure.CausedBy(optMountCheck.Ref(optDir)) // The disk exists, but is not mounted.
