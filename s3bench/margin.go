@@ -13,6 +13,10 @@ const (
 	minRequestsToJudge = 10
 	manyRequests       = 1000
 
+	// maxSparseRateError is the factor by which a rate from fewer requests may be too low. A slow link never completes
+	// enough requests, and must still fail a minimum that is far out of its reach.
+	maxSparseRateError = 4
+
 	// minTTFBMargin is the least uncertainty of an average time to first byte, as a fraction of the average.
 	// The confidence interval alone is too narrow, because consecutive requests are not independent.
 	minTTFBMargin = 0.2
@@ -57,6 +61,9 @@ func estimateRead(step StepResult) readEstimate {
 func estimateUnsettledRead(step StepResult) readEstimate {
 	read := readEstimate{StepResult: step, rateRange: unknownRange, ttfbRange: unknownRange}
 	if !step.hasEnoughSamples() {
+		if step.hasKeptLinkBusy() {
+			read.rateRange.high = maxSparseRateError * max(step.High, step.Rate)
+		}
 		return read
 	}
 
@@ -76,6 +83,12 @@ func estimateUnsettledRead(step StepResult) readEstimate {
 func (s StepResult) hasEnoughSamples() bool {
 	ranLongEnough := time.Duration(s.Took) >= minSettledWindows*RateWindow && s.Requests >= minRequestsToJudge
 	return s.isMeasured() && (ranLongEnough || s.Requests >= manyRequests && s.hasRateInterval())
+}
+
+// hasKeptLinkBusy reports whether the step, or its average request, took so long that a low rate is no brief stall.
+func (s StepResult) hasKeptLinkBusy() bool {
+	const minDuration = minSettledWindows * RateWindow
+	return s.isMeasured() && (time.Duration(s.Took) >= minDuration || s.TTLB.Avg >= toMilliseconds(minDuration))
 }
 
 // estimateReads returns an estimate for each planned read of the given sizes, in the order of the steps.

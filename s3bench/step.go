@@ -115,6 +115,7 @@ type activeStep struct {
 	measurementEnd  time.Duration // measurementEnd is the time at which the first worker stopped, or 0 until then.
 	hasFinishedOne  []bool        // hasFinishedOne records, for each worker, whether it has completed a request.
 	recorders       []operationRecorder
+	ceiling         rateCeiling
 	successCount    int64
 	failureCount    int64
 	lostConnections int64
@@ -194,7 +195,7 @@ func (r *benchmarkRun) waitForStepEnd(step *activeStep, workersDone <-chan struc
 			return r.cancellationReason()
 		case <-ticker.C:
 			rates, endReason := step.pollStatus()
-			r.reportProgress(step.plan.headline, rates)
+			r.reportProgress(step.plan.headline, rates, step.maxRate())
 			if endReason != "" {
 				return endReason
 			}
@@ -216,7 +217,7 @@ func (r *benchmarkRun) workersExitReason(step *activeStep) string {
 }
 
 // reportProgress passes the mean rate of the last second to the run's progress callback, if there is one.
-func (r *benchmarkRun) reportProgress(headline StepResult, rates []float64) {
+func (r *benchmarkRun) reportProgress(headline StepResult, rates []float64, maxRate float64) {
 	if r.onProgress == nil {
 		return
 	}
@@ -234,7 +235,15 @@ func (r *benchmarkRun) reportProgress(headline StepResult, rates []float64) {
 	for _, rate := range lastSecond {
 		update.Rate += rate / float64(len(lastSecond))
 	}
+	update.Rate = min(update.Rate, maxRate)
 	r.onProgress(update)
+}
+
+// maxRate returns the highest rate that the running step may report.
+func (s *activeStep) maxRate() float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ceiling.maxRate(s.plan.headline.Unit)
 }
 
 // runWorker sends requests until the step is stopped or reaches a limit. It then stops all other workers too.
@@ -300,6 +309,7 @@ func (s *activeStep) recordRequest(workerIndex int, outcome requestMeasurement, 
 	s.successCount++
 	s.serverResponded = true
 	recorder.addRequest(start, start+outcome.ttlb, float64(outcome.bytes))
+	s.ceiling.addRequest(start, start+outcome.ttlb, float64(outcome.bytes))
 
 	// A quick step may be shorter than one slow request, so it also counts requests that began during the warm-up.
 	if s.warmUpEnd > 0 && (start >= s.warmUpEnd || s.plan.isQuick()) {
@@ -455,6 +465,7 @@ func (s *activeStep) buildResults(endReason string) []StepResult {
 
 		if s.warmUpEnd > 0 {
 			recorder.fillMeasurements(&result, s.warmUpEnd, s.measurementEnd)
+			s.ceiling.applyTo(&result)
 		}
 		results = append(results, result)
 	}
