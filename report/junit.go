@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/runner"
 )
 
 // These types describe the XML that both Jenkins (junit-10.xsd) and GitLab accept. See docs/junit.xsd.
@@ -63,6 +64,12 @@ type (
 // junitPlatformSuiteName is the name and hostname of the test suite for findings that belong to no node.
 const junitPlatformSuiteName = "platform"
 
+// These name the test case that exists only if a run has checked nothing. CI servers show skipped tests as green.
+const (
+	junitNothingCheckedClass = "carbonio.run"
+	junitNothingCheckedName  = "run.checked"
+)
+
 // WriteJUnit writes the report as JUnit XML, with one test suite for each node.
 //
 // Each pair of check and target is one test case, however many nodes reported it. One test case for each finding would
@@ -73,13 +80,25 @@ const junitPlatformSuiteName = "platform"
 // status. But many checks pass for a whole node and fail for a part of it, such as a unit, so the failure is another test
 // than the pass. Both names have been released, and must stay.
 func WriteJUnit(w io.Writer, report Report) error {
+	return newJUnitReport(report).write(w)
+}
+
+// WriteJUnitNotRun writes JUnit XML with one error, for a run that has ended without a report.
+// It leaves out the reason, which may quote a file or Ansible. CI servers mask secrets in their logs, but not in files.
+func WriteJUnitNotRun(w io.Writer, run RunInfo) error {
+	suite := newJUnitSuite(run, checks.Vantage{})
+	suite.add(newNothingCheckedCase("the run could not start or finish; the reason is in the job's log"))
+	return sumJUnitSuites(run, suite).write(w)
+}
+
+func (r junitReport) write(w io.Writer) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
 	}
 
 	encoder := xml.NewEncoder(w)
 	encoder.Indent("", "  ")
-	if err := encoder.Encode(newJUnitReport(report)); err != nil {
+	if err := encoder.Encode(r); err != nil {
 		return err
 	}
 
@@ -88,13 +107,12 @@ func WriteJUnit(w io.Writer, report Report) error {
 }
 
 func newJUnitReport(report Report) junitReport {
-	document := junitReport{Name: "carbonio-check", Time: formatJUnitSeconds(report.Run.Duration)}
-
+	var suites []*junitSuite
 	suitesByNode := map[string]*junitSuite{}
 	ensureSuite := func(vantage checks.Vantage) {
 		if suitesByNode[vantage.Node] == nil {
 			suitesByNode[vantage.Node] = newJUnitSuite(report.Run, vantage)
-			document.Suites = append(document.Suites, suitesByNode[vantage.Node])
+			suites = append(suites, suitesByNode[vantage.Node])
 		}
 	}
 	for _, vantage := range report.Run.Vantages {
@@ -115,7 +133,35 @@ func newJUnitReport(report Report) junitReport {
 		suitesByNode[node].add(testCase.toJUnit(report.options))
 	}
 
-	for _, suite := range document.Suites {
+	if hasCheckedNothing(report) {
+		ensureSuite(checks.Vantage{})
+		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report.Coverage.Skipped)))
+	}
+	return sumJUnitSuites(report.Run, suites...)
+}
+
+// hasCheckedNothing reports whether all checks were skipped. The verdict hides that if the run is also incomplete.
+func hasCheckedNothing(report Report) bool {
+	if report.Verdict == runner.VerdictUndetermined {
+		return xslices.All(report.Findings, func(result Result) bool { return result.Status == checks.Skip })
+	}
+	return report.Verdict == runner.VerdictNothingChecked
+}
+
+func newNothingCheckedCase(reason string) junitCase {
+	message := "nothing was checked: " + reason
+	return junitCase{
+		Class: junitNothingCheckedClass,
+		Name:  junitNothingCheckedName,
+		Time:  formatJUnitSeconds(0),
+		Error: &junitOutcomeElement{Type: junitNothingCheckedName, Message: message, junitText: newJUnitText(message)},
+	}
+}
+
+// sumJUnitSuites returns a document with the suites and their totals.
+func sumJUnitSuites(run RunInfo, suites ...*junitSuite) junitReport {
+	document := junitReport{Name: "carbonio-check", Time: formatJUnitSeconds(run.Duration), Suites: suites}
+	for _, suite := range suites {
 		document.Tests += suite.Tests
 		document.Failures += suite.Failures
 		document.Errors += suite.Errors

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/runner"
 )
 
 // checkJUnit parses the report's JUnit XML, verifies its totals, and returns it.
@@ -231,4 +232,13 @@ func TestJUnitSkipsACheckOnlyIfItAppliesNowhere(t *testing.T) {
 	require.Contains(t, render(t, WriteJUnit, fixture.report(Options{})), "<skipped")
 	fixture.add(withVantage("mta1", newFinding(checks.Pass, "mail.queue", fqdn("mta1"), "empty")))
 	require.NotContains(t, render(t, WriteJUnit, fixture.report(Options{})), "<skipped")
+}
+
+// A run with damaged input is undetermined, even if the rest of its input has only skipped checks.
+func TestJUnitHasAnErrorIfNothingWasChecked(t *testing.T) {
+	for _, verdict := range []runner.Verdict{runner.VerdictNothingChecked, runner.VerdictUndetermined} {
+		report := nothingCheckedScenario().report(Options{})
+		report.Verdict = verdict
+		require.Equal(t, 1, checkJUnit(t, report).Errors, verdict)
+	}
 }

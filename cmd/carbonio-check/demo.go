@@ -60,7 +60,7 @@ run inside this process, so the demo contacts no other machine.`,
 		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default for 15 nodes: 25.6")
 	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
 	help.GroupFlags(flags, "Simulation")
-	addReportFlags(cmd, &opts.report)
+	addReportFlags(cmd, suite, &opts.report)
 	addDebugFlag(cmd)
 	return cmd
 }
@@ -68,7 +68,7 @@ run inside this process, so the demo contacts no other machine.`,
 // checkDemoPlatform starts the simulated platform, probes it from all of its nodes, and writes the report.
 func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error {
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
-		return err
+		return app.UsageError{Err: err}
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)
 	if err != nil {
@@ -79,7 +79,7 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 	opts.platform.Installed = opts.platform.Installed || opts.platform.Upgrade
 	if opts.release != "" {
 		if opts.platform.Release, err = demo.ParseRelease(opts.release); err != nil {
-			return fmt.Errorf("--release: %w", err)
+			return app.UsageError{Err: fmt.Errorf("--release: %w", err)}
 		}
 	}
 

@@ -143,8 +143,10 @@ func addSettingFlags(flags *pflag.FlagSet, suite checks.Suite) func() checks.Set
 	}
 }
 
-// addReportFlags adds the flags of a command that writes a report.
-func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
+// addReportFlags adds the flags of a command that writes a report. cmd.RunE must be set.
+func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Options) {
+	addJUnitFallback(cmd, suite, opts)
+
 	flags := cmd.Flags()
 	flags.SortFlags = false
 

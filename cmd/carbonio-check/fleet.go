@@ -66,7 +66,7 @@ are still checked.`,
 	flags.BoolVar(&opts.Unattended, "unattended", false,
 		"For a timer: refuse an inventory that other users can change, and log in only to nodes with known SSH host keys")
 	help.GroupFlags(flags, fleetFlagGroup)
-	addReportFlags(cmd, &reportOpts)
+	addReportFlags(cmd, suite, &reportOpts)
 	addNotifyFlag(cmd, &reportOpts)
 	addDebugFlag(cmd)
 
@@ -79,10 +79,10 @@ func checkFleet(
 	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string,
 ) error {
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
-		return err
+		return app.UsageError{Err: err}
 	}
 	if reportOpts.HasFormat("script") {
-		return report.ErrSeveralNodes
+		return app.UsageError{Err: report.ErrSeveralNodes}
 	}
 	reportOpts.Timer = notify.FleetTimer
 

@@ -62,7 +62,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	addDeadlineFlag(cmd, &opts.deadline)
 	addDebugFlag(cmd)
 	help.GroupFlags(cmd.Flags(), "Evaluation")
-	addReportFlags(cmd, &opts.report)
+	addReportFlags(cmd, suite, &opts.report)
 	return cmd
 }
 
@@ -73,7 +73,7 @@ const judgeMemoryLimit = 900 << 20
 // judgeFiles judges the observation files at paths together, and writes the report.
 func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []string) error {
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.deadline)); err != nil {
-		return err
+		return app.UsageError{Err: err}
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)
 	if err != nil {

@@ -88,7 +88,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 	root.Flags().DurationVar(&opts.retry.MaxWait, "wait", 0,
 		"Retry failed checks until they pass, for at most `DURATION`")
 	help.GroupFlags(root.Flags(), timingFlagGroup)
-	addReportFlags(root, &opts.report)
+	addReportFlags(root, suite, &opts.report)
 	addNotifyFlag(root, &opts.report)
 	addDebugFlag(root)
 	root.Flags().Bool("version", false, "Print the version")
@@ -139,7 +139,7 @@ func (o rootOptions) allowsLazyGuards(selection runner.Selection) bool {
 // checkThisNode runs the named modules and checks on this machine, judges the observations, and writes the report.
 func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string) error {
 	if err := opts.validate(); err != nil {
-		return err
+		return app.UsageError{Err: err}
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 	if opts.probes.OnlyOutages {

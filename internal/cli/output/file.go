@@ -43,6 +43,9 @@ func openFile(path string, worldReadable bool) (*outputFile, error) {
 	return file, nil
 }
 
+// errCannotWrite tells a problem of the file system from a mistake in the flag.
+var errCannotWrite = errors.New("cannot write")
+
 func cannotWriteError(path string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
@@ -50,7 +53,7 @@ func cannotWriteError(path string, err error) error {
 	if errors.Is(err, unix.ENXIO) {
 		err = errors.New("no process is reading from it")
 	}
-	return fmt.Errorf("--output: cannot write %s: %w", path, err)
+	return fmt.Errorf("--output: %w %s: %w", errCannotWrite, path, err)
 }
 
 // open opens a temporary file that will later replace the output. If the output exists and is not a regular file, it
