@@ -47,6 +47,7 @@ var memoryCheck = &checks.Check{
 		limits.Sentence("Too little memory is a warning. Until Carbonio's packages are installed, a node fails below %s GB, less "+
 			"15 %% for the kernel. One that is or may be a mailstore fails below %s GB, less 10 %%.", sizing.MemoryGB, sizing.MailstoreMemoryGB),
 		limits.OwnFloors,
+		limits.Sentence("A node that is known to have Carbonio Files always fails below %s GB, which Zextras requires.", minCarbonioFilesMemoryGB),
 		limits.CommunitySize,
 	},
 }
@@ -117,9 +118,13 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	memory := amount.BinarySize(memoryBytes)
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%g GB", profile.MemoryGB) })
 
+	// Without an inventory, a new server is only assumed to get Carbonio Files, so the floor decides.
+	isAssumed := minimum.Floor.Applies() && result.Scope.Topology.Inventory == nil
+	hasFiles := result.Scope.Node(node).Has(platform.ComponentFiles) && !isAssumed
+
 	floorFailure, isBelowFloor := judgeMemoryFloor(result, minimum)
 	switch {
-	case result.Scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
+	case hasFiles && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
 		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(minimum.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
 			"the node has %s of memory, but Carbonio Files needs at least %d GB", memory, minCarbonioFilesMemoryGB).

@@ -1,0 +1,84 @@
+package network
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/platform"
+)
+
+// A portFilter reports whether a firewall blocks a connection. The nodes are 'a', 'b' and 'c'.
+type portFilter func(from, to byte, port int) bool
+
+// judgeListedNodes returns the finding on the roles' ports of three nodes that listen.
+func judgeListedNodes(t *testing.T, isBlocked portFilter, whenBlocked peer.Contact) checks.Finding {
+	t.Helper()
+	list, err := platform.ReadInventory("a.example.com,b.example.com,c.example.com")
+	require.NoError(t, err)
+	scope := checks.Scope{Topology: list.Topology(), Release: platform.Newest}
+	soleserver.NodesListen.Set(&scope.Inputs, true)
+	ListenFile.Set(&scope.Inputs, "/listening")
+
+	var all []checks.Observation
+	for _, from := range scope.Topology.Nodes {
+		scope.Vantages = []checks.Vantage{{Node: from.Name, Phase: checks.Preinstall}}
+		add := func(kind, node string, data any) {
+			observation := checks.Observation{Subject: Module.Name, Kind: kind, Vantage: from.Name}
+			observation.Target.Name, observation.Target.Node = node, node
+			observation.Data, err = json.Marshal(data)
+			require.NoError(t, err)
+			all = append(all, observation)
+		}
+
+		listeners, _ := listenerTargets(scope, checks.Host{})
+		add(listenerProbe.Kind, from.Name, listenerData{Ports: listeners[0].Ask.Ports})
+
+		targets, _ := rolePortTargets(scope, checks.Host{})
+		for _, target := range targets {
+			ports := target.Ask.flatten()
+			outcomes := make([]portOutcome, len(ports))
+			for i, port := range ports {
+				outcomes[i].State = peer.Open
+				if isBlocked(from.Name[0], target.Node[0], port.number) {
+					outcomes[i].Contact = whenBlocked
+				}
+			}
+			add(rolePortsProbe.Kind, target.Node, groupByOutcome(ports, outcomes, make([]error, len(ports))))
+		}
+	}
+
+	observations := checks.NewObservations(all)
+	return newPlatformIndex(scope, observations).judgeRolePorts(observations)
+}
+
+func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
+	for name, test := range map[string]struct {
+		isBlocked portFilter
+		want      string
+	}{
+		"no firewall":           {func(_, _ byte, _ int) bool { return false }, "^skip .*remain to be checked.*names the roles$"},
+		"only the mesh is open": {func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*LDAP, PostgreSQL, .*mailstore"},
+		"one port is closed":    {func(_, _ byte, port int) bool { return port == 5432 }, "^fail .*for PostgreSQL, so"},
+		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^skip .*closed on b.* c$"},
+		"but not to all nodes":  {func(from, to byte, port int) bool { return port == 389 && (to != 'a' || from == 'c') }, "^fail .*for LDAP, so"},
+		"LMTP only for the MTA": {func(from, to byte, port int) bool { return port == 7025 && (to != 'a' || from == 'c') }, "^skip"},
+		"an optional port":      {func(_, _ byte, port int) bool { return port == 8008 || port == 8742 }, "^skip"},
+	} {
+		for _, whenBlocked := range []peer.Contact{{State: peer.NoResponse}, {State: peer.Rejected}, {State: peer.Refused}} {
+			finding := judgeListedNodes(t, test.isBlocked, whenBlocked)
+			assert.Regexp(t, test.want, string(finding.Status)+" "+finding.Message.String(), "%s, %s", name, whenBlocked.State)
+		}
+	}
+}
+
+func TestUnreachableNodeMayStillServeARole(t *testing.T) {
+	isBlocked := func(_, to byte, port int) bool { return to == 'c' || port == 389 }
+	assert.Equal(t, checks.Skip, judgeListedNodes(t, isBlocked, peer.Contact{State: peer.NoResponse}).Status)
+}
