@@ -120,11 +120,11 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 
 	// Without an inventory, a new server is only assumed to get Carbonio Files, so the floor decides.
 	isAssumed := minimum.Floor.Applies() && result.Scope.Topology.Inventory == nil
-	hasFiles := result.Scope.Node(node).Has(platform.ComponentFiles) && !isAssumed
+	isTooSmallForFiles := result.Scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB)
 
 	floorFailure, isBelowFloor := judgeMemoryFloor(result, minimum)
 	switch {
-	case hasFiles && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
+	case isTooSmallForFiles && !isAssumed:
 		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(minimum.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
 			"the node has %s of memory, but Carbonio Files needs at least %d GB", memory, minCarbonioFilesMemoryGB).
@@ -138,7 +138,11 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	case minimum.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for this node's components")
 	case !isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
-		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need))
+		pass := memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
+		if isTooSmallForFiles {
+			pass.Marks.Add(mark.MeetsSmallerMinimum)
+		}
+		return minimum.Complete(pass)
 	}
 
 	return minimum.Complete(memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need).

@@ -126,9 +126,9 @@ func TestMailstoreSizesFailInEveryModeOrInNone(t *testing.T) {
 
 	outcomes := map[bool]int{}
 	for range 100 {
-		node := newNode{memoryGiB: pick(2, 3.5, 5.3, 5.5, 8, 16, 32)}
+		node := newNode{memoryGiB: pick(2, 3.5, 5.3, 5.5, 8, 16, 24, 32)}
 		for _, point := range []string{"/", "/opt", "/opt/zextras", "/opt/other", "/usr", "/var", "/tmp"} {
-			if total := pick(2, 6, 12, 25, 60, 500); point == "/" || random.IntN(4) == 0 {
+			if total := pick(2, 12, 25, 60, 200, 500); point == "/" || random.IntN(4) == 0 {
 				node.disks = append(node.disks, disk{point, total, total * pick(0.1, 0.7, 0.95)})
 			}
 		}
