@@ -130,7 +130,9 @@ func (b *connectBatch) startAttempt(index int, address netip.Addr, port int) err
 	_ = enableErrorQueue(fd)
 
 	if err = unix.Connect(fd, sockaddr); err == nil || errors.Is(err, unix.EINPROGRESS) {
-		err = unix.EpollCtl(b.epollFD, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLOUT, Fd: int32(fd)})
+		// A child process holds a copy of the socket until it has started its program, and epoll would go on reporting the
+		// closed descriptor for that long.
+		err = unix.EpollCtl(b.epollFD, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLOUT | unix.EPOLLONESHOT, Fd: int32(fd)})
 	} else {
 		err = withICMPSender(err, fd, netip.Addr{})
 	}
