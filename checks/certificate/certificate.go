@@ -32,7 +32,7 @@ var Module = &checks.Module{
 var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{
 	Key: "certificate",
 	Doc: "A certificate to check before you deploy it. Specify the same files that you would pass to `zmcertmgr verifycrt comm`." +
-		" The chain file contains the intermediate certificates, followed by the root.",
+		" The chain file contains the intermediate certificates, followed by the root. With fleet, the files must be on the control node.",
 	Sample:  `{certificate: commercial.crt, key: commercial.key, chain: commercial_ca.crt}`,
 	Sources: []platform.Source{platform.SourceManualCertificates},
 	Check:   platform.CertificateFiles.Validate,

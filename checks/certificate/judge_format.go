@@ -111,7 +111,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 		if strings.HasPrefix(name, "/opt/zextras/") {
 			return finding.CausedBy(checks.InstallationRef(finding.Vantage))
 		}
-		return finding
+		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("With fleet, the files of the setting certificate must be on the control node.")))
 	case file.format == formatEmpty:
 		return pemCheck.Fail(basis, name, "%s is empty", name).
 			WithRemedy(restoreFileRemedy(name))

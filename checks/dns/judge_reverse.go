@@ -283,7 +283,8 @@ func (v probingNode) judgePTRs(expected expectedPTR) checks.Finding {
 	for _, address := range expected.addresses {
 		replies, basis := v.repliesTo("PTR", address)
 		if len(replies) == 0 {
-			return v.unansweredFinding(reverseLookupCheck, expected.target, dnsQuestion{"PTR", address}, "the PTR record of "+address)
+			return v.unansweredFinding(reverseLookupCheck, expected.target, dnsQuestion{"PTR", address}, "the PTR record of "+address).
+				CausedBy(checks.HostsAgreementRef(expected.target))
 		}
 		for _, reply := range replies {
 			if !slices.ContainsFunc(reply.Values, isAllowed) {

@@ -218,6 +218,9 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 			Want("ports that are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
 			Shows(effects...)
+		if soleserver.IsOneOfListed(scope, target) {
+			finding.Remedy = checks.Fixf("Open these ports only on the nodes that will be an MTA or a proxy.").Then(finding.Remedy)
+		}
 
 		// After the installation, the lines for the services name the ports.
 		if scope.Vantage(target).Phase == checks.Preinstall {

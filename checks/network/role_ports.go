@@ -4,14 +4,15 @@ package network
 // ports of the roles: it fails those that no node could serve, and leaves the rest to a run with an inventory.
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/soleserver"
-	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -134,27 +135,34 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		}
 	}
 	if len(roles) == 0 {
-		return p.skipRolePorts(xslices.Filter(p.nodes, func(node *indexedNode) bool { return blockedClients[node] != nil }))
+		return p.skipRolePorts(blockedClients)
 	}
 
 	failure := portCheck.Fail(checks.Inferred(""), rolePortsTarget,
-		"no node accepts the other nodes' connections for %s, so none can take %s",
-		english.List(roles), english.ByCount(len(roles), "that role", "those roles")).
+		"no node accepts the other nodes' connections for %s", english.List(roles)).
 		Got("blocked on every node: %s", english.List(evidence)).
 		WithRemedy(checks.Fixf("In the firewalls, open each role's ports on the node that will have that role, only to the other " +
-			"nodes. For the commands, and to check the remaining ports, name the roles in an inventory (-i)."))
+			"nodes. To get the exact ports for your layout, and the commands, name the roles in an inventory (-i)."))
 	return headline.Mark(failure, "a firewall blocks other nodes", "nodes reach the port again")
 }
 
-// skipRolePorts returns the finding for ports that remain to be checked. Some of them are closed on the given nodes.
-func (p *platformIndex) skipRolePorts(closedOn []*indexedNode) checks.Finding {
+// skipRolePorts returns the finding for ports that remain to be checked. It names the nodes that close some.
+func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
 	const maxNames = 3
 	reminder := soleserver.Reminder("the roles' ports")
 	skip := portCheck.Skip(checks.Inferred(""), rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
 
-	if len(closedOn) > 0 {
-		names := xslices.Map(closedOn, func(node *indexedNode) string { return node.Name })
-		reminder.Reason = "some are closed on " + english.ListUpTo(xslices.Map(names, summary.Subject{Scope: p.scope}.ShortName), maxNames)
+	var nodes []string
+	var ports []int
+	shortNames := english.ShortenNodeNames(platform.NodeNames(p.scope.Topology.Nodes))
+	for node, counts := range blockedClients {
+		nodes = append(nodes, cmp.Or(shortNames[node.Name], node.Name))
+		ports = slices.AppendSeq(ports, maps.Keys(counts))
+	}
+
+	if ports = xslices.SortedUnique(ports); len(ports) > 0 {
+		closed := english.ByCount(len(ports), strconv.Itoa(ports[0])+" is", "some are")
+		reminder.Reason = closed + " closed on " + english.ListUpTo(xslices.SortedUnique(nodes), maxNames)
 		skip.Message = checks.Textf("%s; %s", skip.Message, reminder.Reason)
 	}
 	skip.Marks.SetReminder(reminder)

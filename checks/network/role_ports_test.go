@@ -65,9 +65,9 @@ func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 	}{
 		"no firewall":           {func(_, _ byte, _ int) bool { return false }, "^skip .*remain to be checked.*names the roles$"},
 		"only the mesh is open": {func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*LDAP, PostgreSQL, .*mailstore"},
-		"one port is closed":    {func(_, _ byte, port int) bool { return port == 5432 }, "^fail .*for PostgreSQL, so"},
-		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^skip .*closed on b.* c$"},
-		"but not to all nodes":  {func(from, to byte, port int) bool { return port == 389 && (to != 'a' || from == 'c') }, "^fail .*for LDAP, so"},
+		"one port is closed":    {func(_, _ byte, port int) bool { return port == 5432 }, "^fail .*for PostgreSQL$"},
+		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^skip .*389 is closed on b.* c$"},
+		"but not to all nodes":  {func(from, to byte, port int) bool { return port == 389 && (to != 'a' || from == 'c') }, "^fail .*for LDAP$"},
 		"LMTP only for the MTA": {func(from, to byte, port int) bool { return port == 7025 && (to != 'a' || from == 'c') }, "^skip"},
 		"an optional port":      {func(_, _ byte, port int) bool { return port == 8008 || port == 8742 }, "^skip"},
 	} {

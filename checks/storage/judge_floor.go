@@ -67,6 +67,8 @@ type shortage struct {
 	usage    filesystemData
 	dirs     []string
 	neededGB float64
+	// mailGB is the size below which the file system would still get a warning, because it will hold mail.
+	mailGB float64
 }
 
 func (l mountLayout) findShortages(filesystems []filesystemResult, floor sizing.Floor) []shortage {
@@ -81,6 +83,9 @@ func (l mountLayout) findShortages(filesystems []filesystemResult, floor sizing.
 			}
 		}
 
+		if floor.Mailstore != "" && slices.Contains(s.dirs, zextrasDir) {
+			s.mailGB = floor.Disk(sizing.MailDiskGB)
+		}
 		if s.usage.Total > 0 && float64(s.usage.Free) < s.neededGB*bytesPerGB {
 			shortages = append(shortages, s)
 		}
@@ -98,6 +103,10 @@ func (s shortage) evidence() checks.Text {
 
 func (s shortage) remedy() checks.Remedy {
 	point := s.Target.Name
+	if float64(s.usage.Total) < s.mailGB*minUsableDiskFraction*bytesPerGB {
+		return checks.Fixf("Enlarge %s, so that at least %g GB is free. To hold mail, it should have %g GB or more.", point, s.neededGB, s.mailGB).
+			InspectHere("lsblk")
+	}
 	if float64(s.usage.Total) < s.neededGB*bytesPerGB {
 		return checks.Fixf("Enlarge %s, so that at least %g GB is free.", point, s.neededGB).InspectHere("lsblk")
 	}
@@ -134,7 +143,7 @@ func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystem
 	failure := diskSizeCheck.Fail(total.basis, "/", "%s", checks.JoinTexts(clauses, "; ")).
 		Got("%s", checks.JoinTexts(evidence, "; ")).
 		WithRemedy(remedy)
-	if isTooSmall {
+	if isTooSmall && required.system.DiskGB > 0 {
 		failure = required.addTo(failure)
 	} else if isWarning(finding) {
 		failure = failure.WithEvidence("also", "%s", finding.Message) // A disk should have to be enlarged only once.
@@ -185,8 +194,8 @@ func (l mountLayout) withSmallMailDisk(finding checks.Finding, filesystems []fil
 	}
 
 	message := checks.Textf("%s, but %s", mailDisks.describe(), need)
-	remedy := checks.Fixf("Enlarge %s to at least %g GB, because the mail will lie in /opt/zextras.", mailDisks.measured[0], neededGB)
-	if finding.Status == checks.Pass {
+	remedy := checks.Fixf("Enlarge %s to at least %g GB, because Carbonio stores the mail in /opt/zextras.", mailDisks.measured[0], neededGB)
+	if finding.Status == checks.Pass || finding.Status == checks.Skip {
 		return required.system.WithHowToNameRoles(diskSizeCheck.Warn(mailDisks.basis, "/", "%s", message).
 			Got("%s", mailDisks.evidence()).
 			Want("%g GB", neededGB).

@@ -24,7 +24,7 @@ func TestNoteNamesTheSecretsThatEveryListedNodeGets(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(`
 s3: [{endpoint: 'https://s3.example.com', bucket: mail, access_key: {env: ACCESS}, secret_key: {env: SECRET}}]
-mailbox: {server: mail.example.com, user: test@example.com, password: {env: ACCOUNT}}
+mailbox: {server: mail.example.com, round_trip: true, user: test@example.com, password: {env: ACCOUNT}}
 logins:
   directory: {user: cn=config, password: {env: LDAP}}
   postgres: {user: monitor, password: {env: POSTGRES}}

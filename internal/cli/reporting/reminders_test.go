@@ -1,6 +1,7 @@
 package reporting
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks"
 	"carbonio-check/fixtures/screen"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
@@ -76,4 +78,14 @@ func TestRemindersAreNoNews(t *testing.T) {
 	require.NoError(t, report.WriteChanges(&page, r, time.Time{}, changes, terminal.Terminal{Width: 80, Brief: true}))
 	assert.Contains(t, page.String(), "PASSED")
 	assert.NotContains(t, page.String(), "not checked")
+}
+
+func TestJUnitSkipHasTheReasonOfTheMailstore(t *testing.T) {
+	r := checkWithReminders(t, "HA", "")
+	ofOtherNode := report.Result{Check: "s3.bucket", Vantage: "core.example.com", Status: checks.Skip, Message: "this node has no Mailstore"}
+	r.Findings = slices.Insert(r.Findings, 0, ofOtherNode)
+
+	var junit strings.Builder
+	require.NoError(t, report.WriteJUnit(&junit, r))
+	assert.Contains(t, junit.String(), `<skipped type="s3.bucket" message="not configured: s3`)
 }

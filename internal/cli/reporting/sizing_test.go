@@ -146,6 +146,8 @@ func TestMailstoreSizesFailInEveryModeOrInNone(t *testing.T) {
 }
 
 func TestFloors(t *testing.T) {
+	const videoProfile = "policy: {profiles: [{name: video, components: [videoServers], memory_gb: 3}, " +
+		"{name: mail, components: [mtaServers, applicationServers], cpus: 1}]}"
 	root := disk{"/", 200, 190}
 	waiver := func(check, target string) string {
 		return fmt.Sprintf("waivers: [{check: %s, target: %q, accept: warn, reason: a lab, until: 2999-01-01}]", check, target)
@@ -167,6 +169,8 @@ func TestFloors(t *testing.T) {
 		"other disks do not count":    {newNode{memoryGiB: 16, disks: []disk{{"/", 20, 15}, {"/tmp", 99, 99}, {"/opt/other", 99, 99}}}, true, false},
 		"the packages are installed":  {newNode{memoryGiB: 2, disks: []disk{{"/", 9, 2}}, stage: stage.Unfinished}, false, false},
 		"the user's profiles":         {newNode{memoryGiB: 1.9, disks: []disk{{"/", 10, 6}}, config: profilesOf(2, 10)}, false, false},
+		"a profile for another role":  {newNode{memoryGiB: 2, disks: []disk{root}, config: videoProfile}, true, true},
+		"is not exceeded either":      {newNode{memoryGiB: 3, disks: []disk{root}, config: videoProfile}, false, false},
 		"a waiver for the memory":     {newNode{memoryGiB: 2, disks: []disk{root}, config: waiver("system.memory", "")}, false, false},
 		"a waiver for the size":       {newNode{memoryGiB: 16, disks: []disk{{"/", 9, 2}}, config: waiver("storage.size", "/")}, false, false},
 		"a waiver for the free space": {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 99, 1}}, config: waiver("storage.space", "/opt")}, false, false},

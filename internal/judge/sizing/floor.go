@@ -1,6 +1,7 @@
 package sizing
 
 import (
+	"cmp"
 	"math"
 
 	"carbonio-check/checks"
@@ -31,7 +32,7 @@ type Floor struct {
 }
 
 // floorFor returns the node's floor. It ends with the installation of the packages, which use up the space that it
-// demands. If the user has set policy.profiles, it does not exceed the given profile.
+// demands. If the user has set policy.profiles, it does not exceed the given profile, or any profile if that has no size.
 func floorFor(scope checks.Scope, node string, profile platform.Profile) Floor {
 	vantage := scope.Vantage(node)
 	if vantage.Phase != checks.Preinstall || vantage.Stage == stage.Unfinished || vantage.Stage == stage.Running {
@@ -40,7 +41,8 @@ func floorFor(scope checks.Scope, node string, profile platform.Profile) Floor {
 
 	floor := Floor{maxMemoryGB: math.Inf(1), maxDiskGB: math.Inf(1)}
 	if hasOwnProfiles(scope) {
-		floor = Floor{maxMemoryGB: profile.MemoryGB, maxDiskGB: profile.DiskGB}
+		floor.maxMemoryGB = cmp.Or(profile.MemoryGB, smallestOwnSize(scope, func(p platform.Profile) float64 { return p.MemoryGB }))
+		floor.maxDiskGB = cmp.Or(profile.DiskGB, smallestOwnSize(scope, func(p platform.Profile) float64 { return p.DiskGB }))
 	}
 
 	switch {
@@ -52,6 +54,17 @@ func floorFor(scope checks.Scope, node string, profile platform.Profile) Floor {
 		floor.Mailstore = "a possible mailstore"
 	}
 	return floor
+}
+
+// smallestOwnSize returns the least size that the user's profiles state, or 0 if they state none.
+func smallestOwnSize(scope checks.Scope, sizeOf func(platform.Profile) float64) float64 {
+	var smallest float64
+	for _, profile := range checks.SizingProfilesSetting.Value(scope) {
+		if size := sizeOf(profile); size > 0 {
+			smallest = min(size, cmp.Or(smallest, size))
+		}
+	}
+	return smallest
 }
 
 // Applies reports whether the node is still waiting for Carbonio's packages, and has any floor.
