@@ -9,8 +9,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/issuer"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
@@ -127,7 +129,7 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 			}
 			findings = append(findings, n.withEffectsOfChain(finding, result).CausedBy(data.mismatchRefs(certFile)...))
 		case check == hostnamesCheck:
-			findings = append(findings, judgeHostnames(n.scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
+			findings = append(findings, judgeNewHostnames(n.scope, result, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		}
 	}
 	return findings
@@ -271,9 +273,29 @@ func (n nodeCertificates) reportStagingCA(result certFilesResult, data certFiles
 // The argument leaf, the server's certificate, is nil if a port presented no certificate.
 func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
 	publicName, problem := scope.Topology.WebmailHostname()
-	switch {
-	case problem != "":
+	if problem != "" {
 		return hostnamesCheck.Skip(basis, target, "%s", problem)
+	}
+	return judgeHostname(basis, target, leaf, publicName)
+}
+
+// judgeNewHostnames is like judgeHostnames for a certificate that is not deployed yet, whose name may also come from the
+// setting public_name.
+func judgeNewHostnames(scope checks.Scope, result certFilesResult, leaf *leafCertificate) checks.Finding {
+	finding := judgeHostnames(scope, result, result.Target.Name, leaf)
+	if finding.Status != checks.Skip {
+		return finding
+	}
+	if stated := mailsetup.Stated(scope).PublicName; stated != "" && stated == result.Target.Ask.Name {
+		return judgeHostname(result, result.Target.Name, leaf, stated)
+	}
+
+	finding.Marks.SetReminder(mark.Reminder{Name: "the certificate's names", Reason: "set public_name"})
+	return finding
+}
+
+func judgeHostname(basis checks.Basis, target string, leaf *leafCertificate, publicName string) checks.Finding {
+	switch {
 	case leaf == nil:
 		finding := hostnamesCheck.Unknown(basis, target, "%s presented no certificate", target)
 		if !basis.Proof().IsComplete() {

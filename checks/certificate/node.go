@@ -27,8 +27,12 @@ func groupByNode(scope checks.Scope, observations checks.Observations) map[strin
 		nodes[vantage.Node] = nodeCertificates{scope: scope, name: vantage.Node, platformFiles: platformFiles}
 	}
 
-	for result := range filesProbe.Results(observations) {
-		node := nodes[result.Vantage]
+	for _, result := range platformFiles {
+		node, isOfPlatform := nodes[result.Vantage]
+		if !isOfPlatform {
+			// The control node has the files of a new certificate.
+			node = nodeCertificates{scope: scope, name: result.Vantage, platformFiles: platformFiles}
+		}
 		node.files = append(node.files, result)
 		nodes[result.Vantage] = node
 	}

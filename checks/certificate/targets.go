@@ -1,12 +1,14 @@
 package certificate
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"path"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/platform"
 )
 
@@ -52,6 +54,7 @@ func fileTargets(scope checks.Scope, host checks.Host) ([]certFilesTarget, error
 
 	if files := certToDeploySetting.Value(scope); files.Certificate != "" {
 		publicName, _ := scope.Topology.WebmailHostname()
+		publicName = cmp.Or(publicName, mailsetup.Stated(scope).PublicName)
 		add(files.Certificate, certFilesParams{Use: purposeToBeDeployed, Key: files.Key, Chain: files.Chain, Name: publicName})
 	}
 	if self.Phase != checks.Health {
