@@ -104,7 +104,7 @@ var portCheck = &checks.Check{
 		"Only default ports are tested. One that LDAP has moved is skipped, and fails if no node of the run can read LDAP directly.",
 		"While the roles are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
 			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. It does so " +
-			"even if one node is to hold a role together with all its clients.",
+			"even if one node is to hold a role together with all its clients, as PostgreSQL's node does without connectors.",
 		"The syslog server is known only from an inventory.",
 		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
 			"changes the default zone, and says so.",

@@ -12,6 +12,9 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
+// allNodesTarget is the target of a fault between every pair of nodes.
+const allNodesTarget = "all nodes"
+
 // maxNamesPerMessage is the number of nodes or ports that a message names before it only counts them.
 const maxNamesPerMessage = 3
 
@@ -147,7 +150,7 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 }
 
 func (d *networkDiagnosis) describePlatformWideFault(edges []trafficEdge) checks.Finding {
-	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "all nodes",
+	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, allNodesTarget,
 		"the nodes cannot reach each other%s", d.failedTrafficMessageSuffix(edges)).
 		Got("%s", d.formatBlockedTraffic(edges)).
 		Want("a response").
@@ -198,7 +201,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
 			WithRemedy(showMTU)
 	default:
-		finding = mtuCheck.Fail(inferredFromAllNodes, "all nodes", "large packets between the nodes are being silently dropped").
+		finding = mtuCheck.Fail(inferredFromAllNodes, allNodesTarget, "large packets between the nodes are being silently dropped").
 			WithRemedy(d.inspectPathRemedy("the nodes", example))
 	}
 

@@ -65,7 +65,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	explainAssumedNodes(scope, findings)
 	responses.markOutages(scope, findings)
 	if index.hasUnknownRoles() && hasTriedPorts {
-		findings = append(findings, index.judgeRolePorts(observations))
+		findings = addRolePorts(findings, index.judgeRolePorts(observations))
 	}
 	return findings, nil
 }

@@ -86,7 +86,8 @@ func (p *platformIndex) withRolePortsLeft(remedy checks.Remedy) checks.Remedy {
 	if !p.hasUnknownRoles() {
 		return remedy
 	}
-	return remedy.Then(checks.Fixf("The roles' ports, such as LDAP's, remain to be checked. For that, name the roles in an inventory (-i)."))
+	return remedy.Then(checks.Fixf("This does not open the roles' ports, such as LDAP's, which remain to be checked " +
+		"for each node. For that, name the roles in an inventory (-i)."))
 }
 
 // countBlockedClients returns, by node and port, how many nodes reach that node but not that port.
@@ -138,7 +139,7 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		return p.skipRolePorts(blockedClients)
 	}
 
-	failure := portCheck.Fail(checks.Inferred(""), rolePortsTarget,
+	failure := portCheck.Fail(inferredFromAllNodes, rolePortsTarget,
 		"no node accepts the other nodes' connections for %s", english.List(roles)).
 		Got("blocked on every node: %s", english.List(evidence)).
 		WithRemedy(checks.Fixf("In the firewalls, open each role's ports on the node that will have that role, only to the other " +
@@ -150,7 +151,7 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
 	const maxNames = 3
 	reminder := soleserver.Reminder("the roles' ports")
-	skip := portCheck.Skip(checks.Inferred(""), rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
+	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
 
 	var nodes []string
 	var ports []int
@@ -167,4 +168,15 @@ func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]in
 	}
 	skip.Marks.SetReminder(reminder)
 	return skip
+}
+
+// addRolePorts returns the findings with that on the roles' ports. If all nodes block their common ports too, that is one
+// fault, so its finding names the roles' ports, and becomes their cause.
+func addRolePorts(findings []checks.Finding, rolePorts checks.Finding) []checks.Finding {
+	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == portCheck && f.Target == allNodesTarget })
+	if i >= 0 && rolePorts.Status == checks.Fail {
+		findings[i] = findings[i].WithEvidence("also", "%s", rolePorts.Evidence["seen"])
+		rolePorts = rolePorts.CausedBy(portCheck.Ref(allNodesTarget))
+	}
+	return append(findings, rolePorts)
 }

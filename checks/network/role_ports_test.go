@@ -82,3 +82,11 @@ func TestUnreachableNodeMayStillServeARole(t *testing.T) {
 	isBlocked := func(_, to byte, port int) bool { return to == 'c' || port == 389 }
 	assert.Equal(t, checks.Skip, judgeListedNodes(t, isBlocked, peer.Contact{State: peer.NoResponse}).Status)
 }
+
+func TestRolePortsJoinTheEntryOfTheCommonPorts(t *testing.T) {
+	rolePorts := judgeListedNodes(t, func(_, _ byte, port int) bool { return port != 22 }, peer.Contact{State: peer.NoResponse})
+	findings := addRolePorts([]checks.Finding{portCheck.Fail(inferredFromAllNodes, allNodesTarget, "blocked")}, rolePorts)
+
+	assert.Contains(t, findings[0].Evidence["also"].String(), "389")
+	assert.Contains(t, findings[1].Needs, portCheck.Ref(allNodesTarget))
+}

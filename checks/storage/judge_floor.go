@@ -64,6 +64,7 @@ func (l mountLayout) willBeUsed(result filesystemResult) bool {
 // A shortage is a file system with too little free space for the directories that will lie on it.
 type shortage struct {
 	filesystemResult
+	floor    sizing.Floor
 	usage    filesystemData
 	dirs     []string
 	neededGB float64
@@ -74,7 +75,7 @@ type shortage struct {
 func (l mountLayout) findShortages(filesystems []filesystemResult, floor sizing.Floor) []shortage {
 	var shortages []shortage
 	for _, result := range filesystems {
-		s := shortage{filesystemResult: result}
+		s := shortage{filesystemResult: result, floor: floor}
 		s.usage, _ = result.Data()
 		for _, dir := range installedDirs {
 			if l.deviceOf(dir.path, filesystems) == result.Target.Ask.Device {
@@ -94,7 +95,7 @@ func (l mountLayout) findShortages(filesystems []filesystemResult, floor sizing.
 }
 
 func (s shortage) describe() checks.Text {
-	return checks.Textf("%s has %s free, but %s", s.Target.Name, amount.Size(s.usage.Free), sizing.DescribeFloor(english.List(s.dirs), s.neededGB))
+	return checks.Textf("%s has %s free, but %s", s.Target.Name, amount.Size(s.usage.Free), s.floor.Describe(english.List(s.dirs), s.neededGB))
 }
 
 func (s shortage) evidence() checks.Text {
@@ -125,7 +126,7 @@ func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystem
 	var remedy checks.Remedy
 	isTooSmall := floor.Mailstore != "" && total.isBelow(floorGB*minUsableSmallDiskFraction)
 	if isTooSmall {
-		clauses = append(clauses, checks.Textf("%s, but %s", total.describe(), sizing.DescribeFloor(floor.Mailstore, floorGB)))
+		clauses = append(clauses, checks.Textf("%s, but %s", total.describe(), floor.Describe(floor.Mailstore, floorGB)))
 		evidence = append(evidence, total.evidence())
 		remedy = l.enlargeRemedy(required, total.mostGrowable).Or(diskSizeCheck.Remedy)
 	}
@@ -181,7 +182,7 @@ func withFormerWarnings(failure checks.Finding, shortages []shortage) checks.Fin
 func (l mountLayout) withSmallMailDisk(finding checks.Finding, filesystems []filesystemResult, required diskRequirement) checks.Finding {
 	floor := required.system.Floor
 	neededGB := floor.Disk(sizing.MailDiskGB)
-	need := sizing.DescribeFloor("the mail of "+floor.Mailstore, neededGB)
+	need := floor.Describe("the mail of "+floor.Mailstore, neededGB)
 	if finding.Status == checks.Pass && required.mail.gigabytes() > neededGB {
 		neededGB = required.mail.gigabytes()
 		need = checks.Textf("the mail of %s needs %g GB", checks.CountOf(required.mail.users, "user"), neededGB)
@@ -204,4 +205,20 @@ func (l mountLayout) withSmallMailDisk(finding checks.Finding, filesystems []fil
 
 	finding.Message = checks.Textf("%s; %s", finding.Message, message)
 	return finding.WithRemedy(remedy.Then(finding.Remedy.Or(diskSizeCheck.Remedy)))
+}
+
+// foldLowSpaceIntoFloors makes a warning about free space a consequence of the failure that reports the same shortage.
+func foldLowSpaceIntoFloors(findings []checks.Finding) {
+	replaced := map[string][]mark.Name{}
+	for _, finding := range findings {
+		replaced[finding.Vantage] = append(replaced[finding.Vantage], finding.Marks.FormerNames()...)
+	}
+
+	for i, finding := range findings {
+		name := mark.Name{Check: finding.Check.ID, Target: finding.Target}
+		if finding.Check == freeSpaceCheck && isWarning(finding) && slices.Contains(replaced[finding.Vantage], name) {
+			findings[i] = finding.CausedBy(diskSizeCheck.Ref("/"))
+			findings[i].MayBeConsequence = true
+		}
+	}
 }

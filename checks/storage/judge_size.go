@@ -181,7 +181,7 @@ func (l mountLayout) judgeTotalSize(
 	target string, filesystems []filesystemResult, required diskRequirement,
 ) checks.Finding {
 	if required.gigabytes() == 0 {
-		return diskSizeCheck.Skip(l, target, "policy.profiles sets no disk size for this node's components")
+		return diskSizeCheck.Skip(l, target, "policy.profiles sets no disk size for %s", required.system.DescribeRoles())
 	}
 
 	total := addUp(filesystems)

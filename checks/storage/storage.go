@@ -86,6 +86,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range mountLayoutProbe.Results(observations) {
 		findings = append(findings, judgeLayout(scope, result, filesystemsByNode[result.Vantage])...)
 	}
+	foldLowSpaceIntoFloors(findings)
 	for result := range tmpProbe.Results(observations) {
 		findings = append(findings, judgeTmpMount(scope, result))
 	}
@@ -221,8 +222,8 @@ var tmpExecutableCheck = &checks.Check{
 	Title:    "Carbonio's installer can run its script in /tmp",
 	Headline: checks.Headline{Problem: "the installer cannot run in /tmp", Repair: "the installer can run in /tmp"},
 	Why: "If /tmp is mounted with noexec, an installation or upgrade stops with \"Permission denied\" after installing " +
-		"the packages. Carbonio's installer copies apply-pending-setups.sh to /tmp on each node and runs it there. A " +
-		"single server without an inventory gets only a warning, because it can be installed without Ansible.",
+		"the packages. Carbonio's installer copies apply-pending-setups.sh to /tmp on each node and runs it there. Without " +
+		"an inventory, a single server or a list of names gets only a warning, because it can be installed without Ansible.",
 	Manual: "findmnt -n -o OPTIONS -T /tmp",
 	Remedy: remountExecRemedy(tmpDir),
 	Sources: []platform.Source{

@@ -97,7 +97,7 @@ func compareCPUsWithProfile(result pernode.Result[int]) checks.Finding {
 
 	switch {
 	case minimum.CPUs == 0:
-		return cpuCheck.Skip(result, node, "policy.profiles sets no CPU count for this node's components")
+		return cpuCheck.Skip(result, node, "policy.profiles sets no CPU count for %s", minimum.DescribeRoles())
 	case cpus >= minimum.CPUs:
 		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need))
 	}
@@ -136,7 +136,7 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	case isBelowFloor:
 		return floorFailure
 	case minimum.MemoryGB == 0:
-		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for this node's components")
+		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for %s", minimum.DescribeRoles())
 	case !isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
 		pass := memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
 		if isTooSmallForFiles {
@@ -156,7 +156,7 @@ func judgeMemoryFloor(result pernode.Result[uint64], minimum sizing.Minimum) (ch
 	node, memory := result.Vantage, amount.BinarySize(result.Data)
 	fail := func(subject string, floorGB float64) checks.Finding {
 		wantedGB := max(minimum.MemoryGB, floorGB)
-		finding := memoryCheck.Fail(result, node, "the node has %s of memory, but %s", memory, sizing.DescribeFloor(subject, floorGB)).
+		finding := memoryCheck.Fail(result, node, "the node has %s of memory, but %s", memory, minimum.Floor.Describe(subject, floorGB)).
 			Got("%s", memory).
 			Want("%g GB (%s)", wantedGB, cmp.Or(minimum.Name, subject)).
 			WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the memory of %s to %g GB", node, wantedGB)))

@@ -3,6 +3,7 @@ package sizing
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
@@ -80,7 +81,10 @@ func (f Floor) Disk(gigabytes float64) float64 { return min(gigabytes, f.maxDisk
 // because the operating system already uses a part of it.
 func (f Floor) Free(gigabytes float64) float64 { return min(gigabytes, f.maxDiskGB/2) }
 
-// DescribeFloor returns a clause such as "carbonio-check's own minimum for a mailstore is 6 GB".
-func DescribeFloor(subject string, gigabytes float64) checks.Text {
+// Describe returns a clause such as "carbonio-check's own minimum for a mailstore is 6 GB".
+func (f Floor) Describe(subject string, gigabytes float64) checks.Text {
+	if slices.Contains([]float64{f.maxMemoryGB, f.maxDiskGB, f.Free(f.maxDiskGB)}, gigabytes) {
+		return checks.Textf("carbonio-check's own minimum for %s is %g GB with your policy.profiles", subject, gigabytes)
+	}
 	return checks.Textf("carbonio-check's own minimum for %s is %g GB", subject, gigabytes)
 }

@@ -133,6 +133,14 @@ func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 	return checks.Textf("its components need %s", size(m.Profile))
 }
 
+// DescribeRoles returns a noun phrase for the roles whose profile lacks a size, if the minimum has none.
+func (m Minimum) DescribeRoles() string {
+	if m.isSmallestRole {
+		return "some of the possible roles"
+	}
+	return "this node's components"
+}
+
 // Complete returns a finding on the node's size with what follows from the origin of the minimum. A warning says how to
 // name unknown roles. A pass is marked if another edition or role could need more.
 func (m Minimum) Complete(finding checks.Finding) checks.Finding {
