@@ -57,9 +57,9 @@ func (c *rateCeiling) maxRate(unit string) float64 {
 // the ceiling is too low while requests are in flight, and rates that it has levelled would look settled.
 func (c *rateCeiling) applyTo(step *StepResult) {
 	maxRate := c.maxRate(step.Unit)
-	if step.Rate > maxRate {
+	if step.Rate >= maxRate {
 		step.Rate = maxRate
-		step.Bytes = int64(c.rate * 1e6 * time.Duration(step.Took).Seconds())
+		step.Bytes = min(step.Bytes, int64(c.rate*1e6*time.Duration(step.Took).Seconds()))
 	}
 
 	// An interval that lies wholly above the ceiling keeps its relative width, because a comparison ignores an empty one.
