@@ -214,7 +214,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	result.screenSubject = finding.Marks.Subject()
-	result.hasOmission = finding.Marks.Omission() != nil
+	result.hasOmission = finding.Marks.Omission() != nil || finding.Marks.Has(mark.OtherNodeMayServe)
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
