@@ -106,6 +106,9 @@ type Check struct {
 	Components []platform.Component
 	// Scenarios limits the check to platforms of one of these scenarios. If it is empty, the check applies to all.
 	Scenarios []Scenario
+	// NeedsNode is set on a cluster's check that a remote run leaves out; see [Vantage.IsRemote]. It names what is then not
+	// checked, such as "HAProxy".
+	NeedsNode string
 
 	// Probes collect the data that the check is judged from. If a user selects only this check, only these probes run.
 	// If the judge returns no finding, the check is skipped when the probes had nothing to examine, and is unknown

@@ -47,6 +47,8 @@ func (s Scope) Scenario() Scenario {
 
 	count := func(component platform.Component) int { return len(s.Topology.NodesWith(component)) }
 	switch {
+	case s.Self().IsRemote && s.Topology.Inventory == nil:
+		return HA // The user asks about a cluster, however few of its members are found.
 	case countServers(s.Topology) <= 1 && !hasUndiscoveredNodes(s.Topology):
 		return SingleServer
 	case count(platform.ComponentKafka) > 0, count(platform.ComponentDatabase) > 1, count(platform.ComponentDirectory) > 1,

@@ -2,7 +2,8 @@ package platform
 
 import "slices"
 
-// A Discovery records how an installed node found the other nodes of its platform without an inventory.
+// A Discovery records how an installed node found the other nodes of its platform without an inventory, or how a run
+// with --servers found the members of a cluster.
 //
 // Only configuration states who should exist. The member list of a running cluster can add a node, but cannot make the
 // discovery complete, because it forgets a member that has been down for a while.
@@ -39,6 +40,7 @@ const (
 	DiscoveredInPatroni      DiscoverySource = "Patroni"            // the running members, if no HAProxy lists them all
 	DiscoveredInHAProxyStats DiscoverySource = "HAProxy statistics" // the backends in another node's haproxy.cfg
 	DiscoveredOnThisNode     DiscoverySource = "this node"          // the node that ran the discovery
+	DiscoveredOnCommandLine  DiscoverySource = "--servers"          // the servers that the user has typed
 )
 
 // A DiscoveryGap is a source that could not be read, or not in full.
@@ -51,15 +53,16 @@ type DiscoveryGap struct {
 func (g DiscoveryGap) String() string { return string(g.Source) + ": " + g.Reason }
 
 // MayReceiveLogins reports whether a password may be sent to the node, once it has proved its identity. That holds if the
-// inventory or a file on this machine names the node. It does not hold for a name that only another server reported:
+// user, the inventory or a file on this machine names the node. It does not hold for a name that only another server reported:
 // whoever can write to that server could name a machine of their own, and get a valid certificate for it.
 func (n Node) MayReceiveLogins() bool {
-	isLocalFile := func(source DiscoverySource) bool {
+	isLocal := func(source DiscoverySource) bool {
 		return slices.Contains([]DiscoverySource{
 			DiscoveredOnThisNode, DiscoveredInLocalConfig, DiscoveredInSyncrepl, DiscoveredInHAProxy, DiscoveredInZooKeeper,
+			DiscoveredOnCommandLine,
 		}, source)
 	}
-	return len(n.ListedIn) == 0 || n.AddressFrom == addressFromHostsFile || slices.ContainsFunc(n.ListedIn, isLocalFile)
+	return len(n.ListedIn) == 0 || n.AddressFrom == addressFromHostsFile || slices.ContainsFunc(n.ListedIn, isLocal)
 }
 
 // IsMembershipKnown reports whether the topology lists every node that should exist, because it comes from an inventory

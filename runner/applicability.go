@@ -42,6 +42,10 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
+	if v.IsRemote {
+		return remoteSkipReason(check)
+	}
+
 	hasInventory := scope.Topology.InventoryOrList() != nil
 	isRequested := check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope)
 	switch {
@@ -59,6 +63,14 @@ func (v probingNode) skipReason(
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
 	return "this node has no " + strings.Join(titles, " or ")
+}
+
+// remoteSkipReason returns why a remote run leaves out the check, or "" if it does not.
+func remoteSkipReason(check *checks.Check) string {
+	if check.NeedsNode != "" {
+		return "can be checked only on the node itself"
+	}
+	return ""
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are

@@ -41,7 +41,7 @@ func (m guardMode) choose(required, guards []checks.AnyProbe) []checks.AnyProbe 
 
 // mayOfferChanges reports whether the selection examines this machine as a node, so that a fix may change it.
 func mayOfferChanges(suite checks.Suite, selection Selection, scope checks.Scope) bool {
-	return slices.ContainsFunc(suite.Modules(), func(module *checks.Module) bool {
+	return !scope.Self().IsRemote && slices.ContainsFunc(suite.Modules(), func(module *checks.Module) bool {
 		return !module.RunsAnywhere && len(RequiredProbes(module, selection, scope)) > 0
 	})
 }

@@ -57,6 +57,10 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, fmt.Errorf("the files hold %d nodes, but at most %d can be judged together", len(runs), MaxNodes)
 	}
 
+	if i := slices.IndexFunc(runs, func(run Node) bool { return run.Scope.Self().IsRemote }); i >= 0 && len(runs) > 1 {
+		return MergedRun{}, fmt.Errorf("%s was collected from outside the platform, so it must be judged on its own", runs[i].File)
+	}
+
 	reference, tieNotes := pickRunWithMajorityInventory(leastDamagedRuns(runs))
 	merged := MergedRun{
 		Run:     mergeRunInfo(runs),
@@ -311,7 +315,7 @@ func hasNode(topology platform.Topology, name string) bool {
 // its results would show each cluster with a single member.
 func reasonToExcludeRun(topology platform.Topology, run Node) string {
 	switch {
-	case topology.InventoryOrList() == nil || run.Asked.RunsAnywhere():
+	case topology.InventoryOrList() == nil, run.Asked.RunsAnywhere(), run.Scope.Self().IsRemote:
 		return ""
 	case !hasNode(topology, run.Name()):
 		return "is not in the inventory"

@@ -71,6 +71,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 		if *noConfig && flags.Changed("config") {
 			return errors.New("--no-config cannot be used with --config")
 		}
+		opts.NamesConfig = flags.Changed("config")
 		maps.Copy(opts.FlagSettings, readSettingFlags())
 		return rejectSplitHostList(cmd, suite, opts.InventoryPaths)
 	}
@@ -83,6 +84,15 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 
 	_ = cmd.RegisterFlagCompletionFunc("skip", completeCheckNames(suite))
 	setFlagChoices(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
+}
+
+// addServersFlag adds --servers to a command that can query a cluster from any machine.
+func addServersFlag(flags *pflag.FlagSet, opts *observe.Options) {
+	flags.StringArrayVar(&opts.Servers, "servers", nil,
+		"With kafka, postgres or ldap, check the cluster of these servers from any machine. PORT is that of Kafka's "+
+			"clients (9092), Patroni's REST API (8008) or LDAP (389)")
+	help.SetPlaceholder(flags, "servers", "HOST[:PORT],…")
+	help.GroupFlags(flags, selectionFlagGroup)
 }
 
 // addDomainFlag adds --domain, which stores its value in settings.

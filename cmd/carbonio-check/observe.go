@@ -39,6 +39,7 @@ together with the data of other nodes.`,
 	}
 
 	addProbeFlags(cmd, suite, &opts)
+	addServersFlag(cmd.Flags(), &opts)
 	addDebugFlag(cmd)
 	addFleetRequestFlag(cmd, &isFleetNode)
 	return cmd

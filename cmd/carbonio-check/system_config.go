@@ -22,9 +22,9 @@ func newConfiguredEnv(cmd *cobra.Command, suite checks.Suite, configPaths *[]str
 		return env
 	}
 
-	// This machine's settings and waivers say nothing about a mounted image.
+	// This machine's settings and waivers say nothing about a mounted image, or about the servers that the user types.
 	root, _ := cmd.Flags().GetString("root")
-	if len(*configPaths) > 0 || root != "" && filepath.Clean(root) != "/" {
+	if len(*configPaths) > 0 || cmd.Flags().Changed("servers") || root != "" && filepath.Clean(root) != "/" {
 		return env
 	}
 

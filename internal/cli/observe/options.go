@@ -24,7 +24,11 @@ import (
 // Options are the flags of a command that probes this machine.
 type Options struct {
 	InventoryPaths []string
-	ConfigPaths    []string
+	// Servers holds the values of --servers, each a list with commas.
+	Servers     []string
+	ConfigPaths []string
+	// NamesConfig is set if ConfigPaths comes from -c, and not from a default.
+	NamesConfig bool
 	// FlagSettings holds the settings that were given as flags, such as --trace. They override the configuration.
 	FlagSettings checks.Settings
 
@@ -87,7 +91,7 @@ func (o Options) Validate() error {
 	if o.Parallel < 0 {
 		return fmt.Errorf("--parallel %d: expected at least 1", o.Parallel)
 	}
-	return nil
+	return o.validateServers()
 }
 
 // ValidateTimeLimits returns an error if one of the values of --timeout and --deadline is negative.

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/ldapurl"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/installation"
@@ -76,6 +77,9 @@ func BuildScope(
 	}
 
 	loaded.ApplyTo(&scope)
+	if remote.IsRun(scope) && !opts.NamesConfig {
+		removeLogins(scope.Settings)
+	}
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
 	return scope, host, nil
@@ -125,11 +129,26 @@ type scopeBuilder struct {
 
 // build returns a scope with the topology, the releases and the description of this node, but without settings.
 func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
+	if len(b.opts.Servers) > 0 {
+		return b.buildForServers(ctx)
+	}
+
 	inventory, err := b.loadInventory()
 	if err != nil {
 		return checks.Scope{}, err
 	}
 
+	hostname := b.nameForInventoryLookup(ctx)
+	if b.mayRunRemotely(inventory) {
+		if _, isNode := findNodeName(inventory.Topology(), hostname); !isNode {
+			return b.buildOutsideInventory(ctx, inventory)
+		}
+	}
+	return b.buildForNode(ctx, hostname, inventory)
+}
+
+// buildForNode returns the scope of a run that examines this machine.
+func (b scopeBuilder) buildForNode(ctx context.Context, hostname string, inventory *platform.Inventory) (checks.Scope, error) {
 	installed, hasUnpackaged, err := b.installedComponents(ctx, inventory)
 	if err != nil {
 		return checks.Scope{}, err
@@ -153,7 +172,7 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}
 
 	var topology platform.Topology
-	if vantage.Node, topology, err = b.loadTopology(ctx, inventory, installed); err != nil {
+	if vantage.Node, topology, err = b.loadTopology(ctx, hostname, inventory, installed); err != nil {
 		return checks.Scope{}, err
 	}
 
@@ -283,16 +302,12 @@ func (b scopeBuilder) detectRelease() (release platform.Release, source string, 
 // Without an inventory, an installed node discovers the topology. Any other node takes it from the list of names,
 // or derives it from /etc/hosts.
 func (b scopeBuilder) loadTopology(
-	ctx context.Context, inventory *platform.Inventory, installed []platform.Component,
+	ctx context.Context, nodeName string, inventory *platform.Inventory, installed []platform.Component,
 ) (string, platform.Topology, error) {
 	resolveCtx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 
-	// The error is ignored, because the check "hosts.syntax" reports an unreadable /etc/hosts.
-	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
-	hostsLines := platform.ParseHosts(hostsFile)
-	nodeName := b.nameForInventoryLookup(resolveCtx)
-
+	hostsLines := b.readHostsFile()
 	if inventory == nil && b.shouldDiscover(installed) {
 		return nodeName, b.discoverTopology(ctx, nodeName, installed, hostsLines), nil
 	}
@@ -324,6 +339,12 @@ func (b scopeBuilder) loadTopology(
 		topology.Nodes[self].Components = installed
 	}
 	return nodeName, topology, nil
+}
+
+func (b scopeBuilder) readHostsFile() []platform.HostsLine {
+	// The error is ignored, because the check "hosts.syntax" reports an unreadable /etc/hosts.
+	content, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
+	return platform.ParseHosts(content)
 }
 
 // withListedNodes returns the discovered topology with the list of names, and with the nodes that only the list has.
@@ -379,6 +400,9 @@ func (b scopeBuilder) nameForInventoryLookup(ctx context.Context) string {
 	case selectsOnlyInventoryChecks(b.selection):
 		return kernelHostname(b.host)
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
 	return FullHostname(ctx, b.host)
 }
 

@@ -71,7 +71,9 @@ func Conclude(scope checks.Scope, g *graph.Graph, selection Selection, worst map
 
 // IsInstalled reports whether Carbonio is installed on any of the probing nodes.
 func IsInstalled(scope checks.Scope) bool {
-	return slices.ContainsFunc(scope.PlatformVantages(), func(vantage checks.Vantage) bool { return vantage.Phase == checks.Health })
+	return slices.ContainsFunc(scope.PlatformVantages(), func(vantage checks.Vantage) bool {
+		return vantage.Phase == checks.Health && !vantage.IsRemote
+	})
 }
 
 // A sign is an effect, with the finding that has it.

@@ -6,9 +6,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -54,6 +56,9 @@ func ListReminders(scope checks.Scope, findings []checks.Finding) []Reminder {
 	l.addNodesWithoutBucket(findings)
 	l.addMarked(findings)
 	l.addCertificate()
+	if remote.IsRun(scope) {
+		l.addNodeChecks(findings)
+	}
 
 	vantages := scope.PlatformVantages()
 	if len(vantages) > 0 && xslices.All(vantages, func(v checks.Vantage) bool { return v.Phase == checks.Preinstall }) {
@@ -120,6 +125,15 @@ func (l *reminderList) addMarked(findings []checks.Finding) {
 		isSeen[name] = true
 		if wasTried(finding) || !l.hasRunFor(name.Check, name.Target) {
 			l.add(name.Check, *reminder)
+		}
+	}
+}
+
+// addNodeChecks adds what a remote run cannot see.
+func (l *reminderList) addNodeChecks(findings []checks.Finding) {
+	for i := range findings {
+		if check := findings[i].Check; check.NeedsNode != "" {
+			l.add(check.ID, mark.Reminder{Name: check.NeedsNode, Reason: remoteview.OnlyOnNode})
 		}
 	}
 }

@@ -44,10 +44,11 @@ func NewStandbyPort(component platform.Component, number int) *StandbyPort {
 	return port
 }
 
-// targets lists the port on every other member, if this release's members use it among themselves.
+// targets lists the port on every other member, if this release's members use it among themselves. A remote run
+// has no targets, because its paths say nothing about those between the members.
 func (p *StandbyPort) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[pathParams], error) {
 	members := scope.Topology.NodesWith(p.component)
-	if len(members) < 2 {
+	if len(members) < 2 || scope.Self().IsRemote {
 		return nil, nil
 	}
 

@@ -1,0 +1,109 @@
+package observe
+
+// This file builds the scope of a remote run; see the package remote.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/discovery"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// validateServers returns an error for an option that contradicts --servers.
+func (o Options) validateServers() error {
+	switch {
+	case len(o.Servers) == 0:
+		return nil
+	case o.HasInventory():
+		return errors.New("--servers cannot be used with -i, because both name the servers")
+	case o.NodeName != "", o.readsAnotherRoot():
+		return errors.New("--servers cannot be used with --as or --root, because it checks nothing on this machine")
+	case o.NoDiscovery:
+		return errors.New("--servers cannot be used with --no-discovery, because a cluster is judged with all of its members")
+	case !o.allowsRunningClusters():
+		return fmt.Errorf("--servers checks a running cluster, so it cannot be used with the phase %s", o.Phase)
+	}
+	return nil
+}
+
+func (o Options) allowsRunningClusters() bool { return o.Phase == "" || o.Phase == checks.Health }
+
+// parseServers returns the value of --servers for the one cluster that is selected.
+func parseServers(lists []string, selection runner.Selection) (remote.Servers, error) {
+	for _, cluster := range remote.Clusters {
+		if selection.HasOnlyModules(cluster.Subject) {
+			return remote.ParseServers(cluster, strings.Join(lists, ","))
+		}
+	}
+	return remote.Servers{}, fmt.Errorf("name exactly one of kafka, postgres and ldap, or checks of one of them; example: %s", remote.Kafka.Example())
+}
+
+// buildForServers returns the scope of a run with --servers. Its discovery may take as long as one probe.
+func (b scopeBuilder) buildForServers(ctx context.Context) (checks.Scope, error) {
+	servers, err := parseServers(b.opts.Servers, b.selection)
+	if err != nil {
+		return checks.Scope{}, fmt.Errorf("--servers: %w", err)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.opts.Timeout, runner.DefaultTimeout))
+	defer cancel()
+
+	topology, err := discovery.FromServers(ctx, b.host.Network, servers)
+	if err != nil {
+		return checks.Scope{}, fmt.Errorf("--servers: %w", err)
+	}
+	return b.remoteScope(topology)
+}
+
+// mayRunRemotely reports whether the run can query the inventory's clusters if this machine is not one of its nodes.
+// A list of names does not say which nodes are their members.
+func (b scopeBuilder) mayRunRemotely(inventory *platform.Inventory) bool {
+	subjects := xslices.Map(remote.Clusters, func(cluster remote.Cluster) string { return cluster.Subject })
+	claimsToBeNode := b.opts.NodeName != "" || b.opts.FleetRequest != nil || b.opts.readsAnotherRoot()
+
+	return inventory != nil && !inventory.IsHostList && b.selection.HasOnlyModules(subjects...) &&
+		!claimsToBeNode && b.opts.allowsRunningClusters()
+}
+
+// buildOutsideInventory returns the scope of a run on a machine that the inventory lacks.
+func (b scopeBuilder) buildOutsideInventory(ctx context.Context, inventory *platform.Inventory) (checks.Scope, error) {
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+
+	lookup := func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
+	return b.remoteScope(inventory.Topology().ResolveAddresses(platform.AddressesByHostName(b.readHostsFile()), lookup))
+}
+
+func (b scopeBuilder) remoteScope(topology platform.Topology) (checks.Scope, error) {
+	vantage := checks.Vantage{
+		Node:        remote.VantageName,
+		Phase:       checks.Health,
+		Release:     platform.Newest,
+		ReleaseFrom: checks.ReleaseFromDefault,
+		IsRemote:    true,
+	}
+
+	// A release that is installed on this machine says nothing about the servers.
+	if b.opts.Release != "" {
+		var err error
+		if vantage.Release, vantage.ReleaseFrom, err = b.detectRelease(); err != nil {
+			return checks.Scope{}, err
+		}
+	}
+	return checks.Scope{Topology: topology, Release: vantage.Release, Vantages: []checks.Vantage{vantage}}, nil
+}
+
+// removeLogins deletes the logins from the settings of a default configuration, which may describe another platform.
+func removeLogins(settings checks.Settings) {
+	maps.DeleteFunc(settings, func(key string, _ any) bool { return strings.HasPrefix(key, "logins.") })
+}

@@ -1,0 +1,97 @@
+// Package remoteview has the findings that the judges of all clusters share in a remote run; see the package remote.
+//
+// The path from the probing machine is no part of the cluster. So the cluster's own answer decides who is up, and a
+// cluster that gives no answer is unknown, not broken.
+package remoteview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
+)
+
+// GroupTarget is the target of the finding that says why a cluster cannot be read.
+const GroupTarget = "servers"
+
+// DoesNotResolve is the problem of a member without an address.
+const DoesNotResolve = "does not resolve"
+
+// A Silence is the reason why this machine has no answer from one member.
+type Silence struct {
+	Node string
+	// Problem follows the member's name, such as "refuses connections on port 9092".
+	Problem string
+}
+
+// NewSilence returns the silence of a member whose port has given no usable answer.
+func NewSilence(node string, port int, contact peer.Contact) Silence {
+	return Silence{Node: node, Problem: fmt.Sprintf("%s on port %d", contact, port)}
+}
+
+func (s Silence) String() string { return s.Node + " " + s.Problem }
+
+// OutOfReach returns the skip for a member that its cluster lists as up, although this machine has no answer from it.
+// The report shows one note for the member, however many checks skip it.
+func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, silence Silence) checks.Finding {
+	finding := check.Skip(basis, silence.Node, "from this machine, %s", silence)
+	finding.Notes = []string{fmt.Sprintf("from this machine, %s, but %s lists it as up", silence, cluster.DisplayName(of.Subject))}
+	return finding
+}
+
+// NoAnswer returns the cause to pass to [Unreadable] if no member has answered.
+func NoAnswer(check *checks.Check, basis checks.Basis, of remote.Cluster, silences []Silence) checks.Finding {
+	return check.Unknown(basis, GroupTarget, "no server responds to this machine, so the state of %s is unknown", cluster.DisplayName(of.Subject)).
+		Got("%s", strings.Join(xslices.Map(silences, Silence.String), "; ")).
+		Want("a response from %s, which is usually on port %d", of.PortName, of.DefaultPort).
+		WithRemedy(checks.Fixf("Check the names and the port, which --servers HOST:PORT can change. If they are right, either " +
+			"the servers are down or this machine cannot reach them; run the check on one of the servers to find out."))
+}
+
+// Unreadable returns an unknown finding on the target for each check, all in the one entry of their cause.
+func Unreadable(scope checks.Scope, cause checks.Finding, target string, all []*checks.Check) []checks.Finding {
+	return GroupUnknown(scope, cause, xslices.Map(all, func(check *checks.Check) checks.Finding {
+		return check.Unknown(checks.Inferred(cause.Vantage), target, "%s", cause.Message)
+	}))
+}
+
+// GroupUnknown returns the findings with the unknown ones in the one entry of their cause, which is an unknown finding on
+// [GroupTarget] that says what is needed. If the cause's check is not selected, a member's check reports it.
+func GroupUnknown(scope checks.Scope, cause checks.Finding, findings []checks.Finding) []checks.Finding {
+	isMember := func(finding checks.Finding) bool {
+		return finding.Status == checks.Unknown && scope.IsSelected(finding.Check.ID) && finding.Check.NeedsNode == ""
+	}
+	first := slices.IndexFunc(findings, isMember)
+	if first < 0 {
+		return findings
+	}
+
+	if !scope.IsSelected(cause.Check.ID) {
+		cause.Check = findings[first].Check
+	}
+	group := cause.AsGroup()
+
+	members := xslices.Map(findings, func(finding checks.Finding) checks.Finding {
+		if isMember(finding) {
+			return finding.InGroup(group)
+		}
+		return finding
+	})
+	return append(members, group)
+}
+
+// NotChecked returns the finding with an item for the line "not checked" below the verdict. The name is a short noun
+// phrase. Items with the same reason are listed together.
+func NotChecked(finding checks.Finding, name, reason string) checks.Finding {
+	finding.Marks.SetReminder(mark.Reminder{Name: name, Reason: reason})
+	return finding
+}
+
+// OnlyOnNode is the reason for [NotChecked] if something needs the node itself.
+const OnlyOnNode = "only on the node"
