@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/safepath"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
@@ -209,7 +210,9 @@ func (r Run) detectNodeRenames(currentNames []string, machine string) report.Nod
 	renames := report.DetectRenames(r.Nodes, currentNames)
 
 	isSameMachine := machine != "" && machine == r.Machine && len(r.Nodes) == 1
-	if isSameMachine && !slices.Contains(currentNames, r.Nodes[0]) {
+	// A remote run is about other servers than the machine on which it runs.
+	isRemote := slices.Contains(r.Nodes, remote.VantageName) || slices.Contains(currentNames, remote.VantageName)
+	if isSameMachine && !isRemote && !slices.Contains(currentNames, r.Nodes[0]) {
 		renames[r.Nodes[0]] = currentNames[0]
 	}
 	return renames

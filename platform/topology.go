@@ -25,7 +25,7 @@ type Node struct {
 	// ListedIn names the sources in which a discovery found the node. It is empty for a node of an inventory.
 	ListedIn []DiscoverySource `json:"listed_in,omitempty"`
 
-	// Port is the port of --servers, which all nodes of such a run share. It is zero in any other run.
+	// Port is the port on which a run with --servers queries the node. It is zero in any other run.
 	Port int `json:"port,omitempty"`
 }
 

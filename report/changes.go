@@ -91,7 +91,9 @@ func changedResults(changes []Change) []Result {
 func changesHeadline(report Report, changes []Change) string {
 	vantages := report.platformVantages()
 	nodes := english.Count(len(vantages), "node")
-	if len(vantages) == 1 {
+	if report.Run.isRemote() {
+		nodes = listWithAnd(report.typedNames(), maxNamesInList)
+	} else if len(vantages) == 1 {
 		nodes = vantages[0].Node
 	}
 

@@ -40,6 +40,8 @@ func describeTopologyOrigin(run RunInfo) string {
 	switch {
 	case discovery == nil:
 		return run.Assumed
+	case discovery.Complete && run.isRemote():
+		return "nodes from " + english.List(discovery.Sources)
 	case discovery.Complete:
 		return "nodes discovered from " + cmp.Or(strings.Join(discovery.Sources, ", "), "this node")
 	}

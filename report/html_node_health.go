@@ -23,10 +23,17 @@ type nodeHealth struct {
 // HealthOf returns the record of the named node's problems. It creates the record on first use.
 func (p *htmlPage) HealthOf(node string) *nodeHealth {
 	if p.healthByNode[node] == nil {
-		isUnobserved := !p.IsVantage[node] || p.Verdict == runner.VerdictNothingChecked
+		isUnobserved := !p.IsVantage[node] && !p.hasAnswered(node) || p.Verdict == runner.VerdictNothingChecked
 		p.healthByNode[node] = &nodeHealth{IsUnobserved: isUnobserved}
 	}
 	return p.healthByNode[node]
+}
+
+// hasAnswered reports whether a remote run has a pass for the node.
+func (p *htmlPage) hasAnswered(node string) bool {
+	return p.Run.isRemote() && slices.ContainsFunc(p.Findings, func(result Result) bool {
+		return result.Target == node && result.Status == checks.Pass
+	})
 }
 
 // assignProblemsToNodes fills in the health of each node that has a problem or is affected by one.

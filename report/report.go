@@ -214,6 +214,9 @@ func (r Report) AllNodeNames() []string {
 	return append(r.VantageNames(), r.Platform.nodeNames()...)
 }
 
+// isRemote reports whether the run has queried clusters from a machine that is none of their members.
+func (r RunInfo) isRemote() bool { return len(r.Vantages) == 1 && r.Vantages[0].IsRemote }
+
 // platformVantages returns the nodes that ran probes and belong to the platform, which excludes a separate control
 // node. If none belongs to the platform, it returns all nodes that ran probes.
 func (r Report) platformVantages() []checks.Vantage {

@@ -200,9 +200,23 @@ func (r Report) hasInventoryWithoutRoles() bool {
 	return r.Run.Inventory != "" && len(r.Platform.Nodes) > 1
 }
 
-// headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether
-// Carbonio is installed, the Carbonio release, and the configuration files.
+// headerFacts returns the items of a report's header, which end with the configuration files.
 func headerFacts(report Report) []string {
+	facts := []string{"checked from outside"}
+	if !report.Run.isRemote() {
+		facts = platformFacts(report)
+	} else if report.Run.Inventory != "" {
+		facts = append(facts, "nodes from "+report.Run.Inventory)
+	}
+
+	if paths := report.Run.Config; len(paths) > 0 {
+		facts = append(facts, "config "+strings.Join(paths, ", "))
+	}
+	return facts
+}
+
+// platformFacts returns the number of nodes, the scenario, whether Carbonio is installed, its release and its edition.
+func platformFacts(report Report) []string {
 	vantages := report.platformVantages()
 	nodeCount := english.Count(len(report.Platform.Nodes), "node")
 
@@ -227,9 +241,6 @@ func headerFacts(report Report) []string {
 	}
 	if release := report.Run.Upgrade; release != "" {
 		facts = append(facts, "upgrade to "+release)
-	}
-	if paths := report.Run.Config; len(paths) > 0 {
-		facts = append(facts, "config "+strings.Join(paths, ", "))
 	}
 	return facts
 }

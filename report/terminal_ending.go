@@ -11,6 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -151,6 +153,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 		p.drawReminders(report)
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
+		p.drawRemoteExamples()
 		p.drawHowToCheckSomething(report)
 	}
 	if len(e.files) > 0 {
@@ -160,6 +163,26 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 
 func (p *terminalPage) drawVerdictLimit(limit string) {
 	p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+}
+
+// drawRemoteExamples draws how to check the requested subjects from any machine, unless the run has done just that.
+func (p *terminalPage) drawRemoteExamples() {
+	if p.run.isRemote() && p.run.Inventory == "" {
+		return
+	}
+
+	var examples []string
+	for _, name := range p.run.Asked {
+		if example := remote.ExampleFor(checkid.SubjectOf(name)); example != "" {
+			examples = xslices.AppendMissing(examples, example)
+		}
+	}
+	if len(examples) > 0 {
+		p.WriteParagraph(2, 4, plainSpan("On any machine, you can name what to check:"))
+	}
+	for _, example := range examples {
+		p.WriteLine(4, commandSpan(example))
+	}
 }
 
 // drawHowToCheckSomething draws an example of the setting that the checks lack, or else how to find other checks.

@@ -167,7 +167,7 @@ func (p *terminalPage) drawOmittedCount(indent, count int) {
 // drawHeader draws the version of carbonio-check and the facts about the platform.
 func (p *terminalPage) drawHeader(report Report) {
 	title := "carbonio-check " + p.run.Tool
-	if len(p.run.Vantages) == 1 {
+	if len(p.run.Vantages) == 1 && !p.run.isRemote() {
 		title += "  " + p.run.Vantages[0].Node
 	}
 

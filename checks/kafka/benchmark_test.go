@@ -22,7 +22,7 @@ func BenchmarkObserve(b *testing.B) {
 	for b.Loop() {
 		var err error
 		observations, err = observeBroker(b.Context(), host,
-			brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{"0"}})
+			brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{ID: "0"}})
 		require.NoError(b, err)
 	}
 

@@ -13,8 +13,10 @@ import (
 
 // brokerParams holds the inventory's settings for one broker.
 type brokerParams struct {
-	// ID is the inventory's broker_id, or empty if the inventory has none. It ignores replicas that a reassignment is creating.
+	// ID is the inventory's broker_id, or empty if the inventory has none.
 	ID string `json:"id,omitempty"`
+	// mayBeAlias is set for a typed server that the cluster lists under another name, if at all.
+	mayBeAlias bool
 }
 
 // brokerData is one broker's description of itself and of its cluster.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -21,6 +22,8 @@ type Membership struct {
 	Config map[string]string
 	// LiveHosts holds the advertised host of each running broker, by ID.
 	LiveHosts map[int32]string
+	// LivePorts holds their advertised ports.
+	LivePorts map[int32]int32
 	// AssignedIDs lists the brokers to which a partition is assigned, whether they run or not.
 	AssignedIDs []int32
 }
@@ -33,7 +36,7 @@ func ReadMembership(
 		return Membership{}, checks.ErrNoAddress
 	}
 
-	conn, err := network.Dial(ctx, "tcp", node.AddressWithPort(brokerPort))
+	conn, err := network.Dial(ctx, "tcp", remote.Kafka.Address(node))
 	if err != nil {
 		return Membership{}, err
 	}
@@ -49,9 +52,10 @@ func ReadMembership(
 		return Membership{}, err
 	}
 
-	membership := Membership{LiveHosts: map[int32]string{}}
+	membership := Membership{LiveHosts: map[int32]string{}, LivePorts: map[int32]int32{}}
 	for _, broker := range metadata.LiveBrokers {
 		membership.LiveHosts[broker.ID] = broker.Host
+		membership.LivePorts[broker.ID] = broker.Port
 	}
 	for _, topic := range metadata.Topics {
 		for _, partition := range topic.Partitions {

@@ -244,7 +244,7 @@ func TestInterruptedQuorum(t *testing.T) {
 		return nil, nil
 	})
 
-	data, err := observeBroker(ctx, host, brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{"0"}})
+	data, err := observeBroker(ctx, host, brokerTarget{Address: "10.0.0.11:9092", Ask: brokerParams{ID: "0"}})
 	require.ErrorIs(t, err, context.Canceled)
 
 	text, err := json.Marshal(data)

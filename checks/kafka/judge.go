@@ -3,6 +3,8 @@ package kafka
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/remoteview"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 )
@@ -19,11 +21,18 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 	}
 
 	for _, state := range buildClusterStates(scope, observations) {
+		if remote.IsRun(scope) && len(state.responding) == 0 {
+			return remoteview.Unreadable(scope, state.explainMissingAnswer(), clusterTarget, allChecks), nil
+		}
+
 		state.localBrokers = localBrokers
 		services := state.toToleranceClusters()
 		findings = append(findings, state.judgeEachBroker()...)
 		findings = append(findings, state.judgeWholeCluster()...)
 		findings = append(findings, state.judgeFailureTolerance(services))
+		if remote.IsRun(scope) {
+			findings = state.completeRemoteFindings(findings)
+		}
 
 		if state.knowsAllBrokers() {
 			clusters = append(clusters, services...)
@@ -47,6 +56,11 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 
 	var findings []checks.Finding
 	for _, broker := range c.Members {
+		if c.isSilent(broker) {
+			findings = append(findings, c.judgeSilentBroker(broker)...)
+			continue
+		}
+
 		finding := times.WarnIfSlow(c.judgeBroker(broker), broker, "the broker")
 		if c.mode != modeKRaft {
 			// The ZooKeeper server on the broker's node is a possible cause, because the broker connects only to that

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -30,6 +31,11 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	finding := c.judgeEndpoint(broker, *endpoint)
 	if finding.Status == checks.Pass || finding.Status == checks.Unknown {
 		return finding
+	}
+
+	if remote.HasTypedServers(c.scope) {
+		return finding.WithRemedy(checks.Fixf("Set advertised.listeners to an address at which the clients and the other brokers "+
+			"reach this broker, and restart it.").InspectOn(node, "%s", showPropertiesCommand("listeners|advertised.listeners")))
 	}
 
 	// If the broker advertises the right name, the fault lies in how the probing node resolves it.
@@ -54,16 +60,21 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 		advertised = "its own name"
 	}
 
+	// A cluster that is not Carbonio's may have any port, and may run on this machine.
+	isCarbonio := !remote.HasTypedServers(c.scope)
+
 	switch {
-	case isLocalhost(endpoint.Host):
+	case isLocalhost(endpoint.Host) && (isCarbonio || broker.resolvesElsewhere()):
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s advertises %s, so clients try to connect to themselves", node, endpoint.Host)
-	case namesNode && !strings.EqualFold(namedNode.Name, node):
+	case namesNode && !strings.EqualFold(namedNode.Name, node) && (isCarbonio || c.isMember(namedNode.Name)):
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s advertises %s, which is a different node", node, namedNode.Name)
-	case endpoint.Port != brokerPort:
+	case endpoint.Port != brokerPort && isCarbonio:
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s advertises port %s, but Carbonio uses port 9092", node, strconv.Itoa(int(endpoint.Port)))
+	case remote.IsRun(c.scope):
+		return c.judgeEndpointRemotely(broker, endpoint)
 	case broker.ResolveError != nil && broker.ResolveError.Code != checks.CodeOther:
 		return advertisedAddressCheck.Unknown(broker, node,
 			"could not check whether %s resolves on this node because %s", endpoint.Host, broker.ResolveError)
@@ -107,14 +118,22 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 			CausedBy(checks.AddressRefs(node)...)
 	}
 
-	ledPartitions := xslices.Filter(c.partitions, func(p partitionState) bool {
-		return p.leaderNode == node && len(p.replicaNodes) > 1
-	})
-	followersInSync := slices.ContainsFunc(ledPartitions, func(p partitionState) bool { return len(p.reportedISR) > 1 })
-	if broker.resolvesElsewhere() && !followersInSync && (len(ledPartitions) > 0 || !addressIsGuess) {
+	led, followersInSync := c.countLedPartitions(node)
+	if broker.resolvesElsewhere() && !followersInSync && (led > 0 || !addressIsGuess) {
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s directs clients to %s, but its address is %s", node, resolved, broker.Target.Address)
 	}
+	return warnOfUnqualifiedName(broker, endpoint)
+}
+
+// countLedPartitions returns how many replicated partitions the node leads, and whether one has a follower in sync.
+func (c clusterState) countLedPartitions(node string) (count int, followersInSync bool) {
+	led := xslices.Filter(c.partitions, func(p partitionState) bool { return p.leaderNode == node && len(p.replicaNodes) > 1 })
+	return len(led), slices.ContainsFunc(led, func(p partitionState) bool { return len(p.reportedISR) > 1 })
+}
+
+func warnOfUnqualifiedName(broker brokerState, endpoint brokerEndpoint) checks.Finding {
+	node := broker.Node()
 	finding := advertisedAddressCheck.Warn(broker, node, "the Kafka broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
 	return headline.Mark(finding, "Kafka does not advertise its FQDN", "Kafka now advertises its FQDN")
 }

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -88,7 +89,7 @@ func (c clusterState) judgeMembership(broker brokerState) checks.Finding {
 func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	node := broker.Node()
 	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s %s", node, broker.describeProblem()).
-		Want("a response on port 9092, without TLS or a login").
+		Want("a response on port %s, without TLS or a login", strconv.Itoa(broker.port())).
 		CausedBy(checks.PingRef(node))
 	finding = fault.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
 
@@ -109,12 +110,14 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		// start does not disturb a broker that is already running.
 		finding = finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
 			DoOn(node, fix.StartUnit{Unit: programs.Kafka.UnitFile()}).
-			InspectOn(node, "%s", showJournalCommand).
-			Then(fault.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
+			InspectOn(node, "%s", showJournalCommand))
+		if !remote.IsRun(c.scope) {
+			finding.Remedy = finding.Remedy.Then(fault.RejectingFirewallAdvice(node, c.Vantage, brokerPort))
+		}
 		return c.explainStoppedBroker(finding, broker)
 
 	case len(broker.RequiredSecurity) > 0:
-		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").
+		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port %d must use the PLAINTEXT protocol.", broker.port()).
 			InspectOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")))
 	}
 
@@ -139,6 +142,9 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		InspectOn(node, "%s", showClusterIDCommand).
 		Then(checks.Fixf("Do not format a broker until you know which cluster holds Carbonio's messages and have backed up that "+
 			"broker's %s. The larger cluster may consist of rebuilt brokers.", kafkaDataDir))
+	if remote.HasTypedServers(c.scope) {
+		return finding.WithRemedy(checks.Fixf("Check that --servers names the servers of only one cluster.").Then(compareIDs))
+	}
 	if len(c.responding) <= len(c.foreign) {
 		return finding.WithRemedy(compareIDs)
 	}
@@ -162,16 +168,16 @@ func (b brokerState) describeProblem() string {
 	switch {
 	case len(b.RequiredSecurity) > 1:
 		mechanisms := strings.Join(b.RequiredSecurity[1:], ", ")
-		return "requires a SASL login on port 9092 (" + checks.TruncateErrorDetail(mechanisms) + ")"
+		return fmt.Sprintf("requires a SASL login on port %d (%s)", b.port(), checks.TruncateErrorDetail(mechanisms))
 	case len(b.RequiredSecurity) == 1:
-		return "requires " + b.RequiredSecurity[0] + " on port 9092"
+		return fmt.Sprintf("requires %s on port %d", b.RequiredSecurity[0], b.port())
 	}
 	return cmp.Or(b.Contact.String(), "responds but returns no cluster metadata ("+errortext.Detail(b.Contact.Words)+")")
 }
 
 // judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the topology.
 func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
-	if !c.knowsAllBrokers() {
+	if !c.knowsAllBrokers() || remote.HasTypedServers(c.scope) {
 		return nil
 	}
 

@@ -147,7 +147,9 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 // that advertise a wrong address. If these do not explain every unhealthy partition, it returns the finding unchanged.
 func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []partitionState) checks.Finding {
 	// The other brokers may still list one as alive that has just stopped responding.
-	lostNodes := cluster.NodeNames(slices.Concat(c.lost, xslices.Filter(c.Members, brokerState.isDown)))
+	lostNodes := cluster.NodeNames(slices.Concat(c.lost, xslices.Filter(c.Members, func(b brokerState) bool {
+		return b.isDown() && !c.isOutOfReach(b)
+	})))
 	wrongEndpoints := c.wrongEndpointFailures()
 
 	var lostReplicas, unreachableLeaders []string

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -79,7 +80,7 @@ func (c clusterState) judgeController() checks.Finding {
 	}
 
 	unchecked := xslices.Filter(c.Members, func(b brokerState) bool {
-		return c.isAlive(b) != cluster.No && !b.ControllerUnreachable && c.reportedController(b) == ""
+		return c.isAlive(b) != cluster.No && !c.isOutOfReach(b) && !b.ControllerUnreachable && c.reportedController(b) == ""
 	})
 	if len(unchecked) > 0 {
 		finding := controllerCheck.Unknown(c, clusterTarget,
@@ -125,7 +126,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	}
 
-	if c.knowsAllBrokers() && !c.hasExpectedVoters() {
+	if c.knowsAllBrokers() && !remote.HasTypedServers(c.scope) && !c.hasExpectedVoters() {
 		remedy := checks.Fixf("Compare the voters and IDs on each broker with %s.", c.expectedIDSource())
 		command := showPropertiesCommand("controller.quorum.voters|node.id|process.roles")
 		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft voters do not match the brokers in the inventory").
@@ -161,7 +162,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 		return quorumCheck.Unknown(c, clusterTarget,
 			"could not check whether the brokers use KRaft because %s", c.responding[0].ConfigError)
 	}
-	if c.scope.Release.Before(platform.Release25_9) {
+	if c.scope.Release.Before(platform.Release25_9) || !c.followsRelease() {
 		return quorumCheck.Skip(c, clusterTarget, "Kafka uses ZooKeeper instead of KRaft, which is normal before Carbonio 25.9")
 	}
 

@@ -197,7 +197,7 @@ func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Te
 	finding := failureToleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
 		Got("%s", summary).
 		Want("enough redundancy to lose one more broker").
-		WithRemedy(cluster.RunOnMembers(remedy, c.lost, showStatusCommand).AsReadOnly())
+		WithRemedy(cluster.RunOnMembers(remedy, xslices.Filter(c.lost, brokerState.hasHost), showStatusCommand).AsReadOnly())
 
 	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
 		finding = c.asOutageIfCertain(finding)

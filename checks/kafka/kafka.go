@@ -4,7 +4,7 @@
 // One probe (observe.go) connects to every broker and requests its metadata, configuration, log directories and KRaft
 // quorum, through the minimal client in wire.go. The results are grouped into one clusterState for each node that ran
 // the probe (state.go), and each state is judged separately. Start reading at judgeKafka in judge.go.
-// local_broker.go adds what a broker's own node knows about its failure.
+// local_broker.go adds what a broker's own node knows about its failure, and remote_*.go what differs from outside.
 //
 // ISR stands for the in-sync replicas of a partition. Before Carbonio 25.9 ZooKeeper elects the controller. Since
 // then the brokers elect it themselves, with KRaft.

@@ -56,7 +56,7 @@ func TestTargets(t *testing.T) {
 		Name:    "svc1.example.com",
 		Node:    "svc1.example.com",
 		Address: "10.0.0.11:9092",
-		Ask:     brokerParams{"0"},
+		Ask:     brokerParams{ID: "0"},
 	}, got[0])
 
 	require.Empty(t, got[2].Address)

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
@@ -36,8 +37,8 @@ func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerPar
 		targets = append(targets, checks.Target[brokerParams]{
 			Name:    node.Name,
 			Node:    node.Name,
-			Address: node.AddressWithPort(brokerPort),
-			Ask:     brokerParams{ID: idByNode[node.Name]},
+			Address: remote.Kafka.Address(node),
+			Ask:     brokerParams{ID: idByNode[node.Name], mayBeAlias: remote.IsTyped(node) && idByNode[node.Name] == ""},
 		})
 	}
 	return targets, nil
@@ -156,7 +157,8 @@ func fetchMetadataUntilInSync(
 			data.fetchReassignments(ctx, network, target.Address)
 		}
 
-		settled := data.advertisedEndpoint(target) != nil && !data.hasRecoveringPartitions()
+		isListed := target.Ask.mayBeAlias || data.advertisedEndpoint(target) != nil
+		settled := isListed && !data.hasRecoveringPartitions()
 		if settled || !checks.WaitBeforeRetry(ctx) {
 			return data, nil
 		}

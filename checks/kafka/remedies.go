@@ -5,9 +5,11 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
@@ -104,8 +106,14 @@ func reformatCommand(clusterID string) shell.Command {
 
 // controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
 func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks.Remedy {
+	if remote.HasTypedServers(c.scope) {
+		// The controllers' hosts and port are unknown.
+		goal := checks.Fixf("Check that every controller runs and that the brokers can reach it, and read Kafka's log.")
+		return cluster.RunOnMembers(goal, xslices.Filter(brokers, brokerState.hasHost), showJournalCommand).AsReadOnly().Or(goal)
+	}
+
 	var remedy checks.Remedy
-	for _, broker := range brokers {
+	for _, broker := range xslices.Filter(brokers, brokerState.hasHost) {
 		var commands []shell.Command
 		for _, other := range c.Members {
 			if connect := connectToControllerCommand(other.Node()); other.Node() != broker.Node() && !connect.IsRefused() {
@@ -158,5 +166,5 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 		"partitions in the background.").
 		RunOn(node, "cat > %s <<'EOF' &&\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF\n%s", planFile, shell.Join(",\n", assignments...),
 			shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
-				node, brokerPort, planFile))
+				node, c.responding[0].port(), planFile))
 }

@@ -3,12 +3,14 @@ package kafka
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -29,11 +31,13 @@ type brokerResult = checks.ProbeResult[brokerParams, brokerData]
 type brokerState struct {
 	brokerResult
 	brokerData
+	// isKnownOnlyByID is set in a remote run for a broker that could not be probed, and has a name such as "broker 3".
+	isKnownOnlyByID bool
 }
 
 func newBrokerState(result brokerResult) brokerState {
 	data, _ := result.Data()
-	return brokerState{result, data}
+	return brokerState{brokerResult: result, brokerData: data}
 }
 
 // Node returns the name of the node that the broker runs on.
@@ -45,6 +49,16 @@ func (b brokerState) hasResponded() bool { return b.ClusterID != "" }
 // isDown reports whether the probe's connection failed or gave no usable response.
 // It returns false if the probe could not run at all, because the broker's state is then unknown.
 func (b brokerState) isDown() bool { return b.Contact != peer.Contact{} }
+
+func (b brokerState) hasHost() bool { return !b.isKnownOnlyByID }
+
+// port returns the port on which the broker was queried.
+func (b brokerState) port() int {
+	if address, err := netip.ParseAddrPort(b.Target.Address); err == nil {
+		return int(address.Port())
+	}
+	return brokerPort
+}
 
 func (b brokerState) isFullyObserved() bool { return b.Proof().IsComplete() }
 
@@ -72,6 +86,8 @@ type clusterState struct {
 	foreign []brokerState
 	// lost holds the brokers that do not work, as far as the probing node can tell.
 	lost []brokerState
+	// unmatched holds the servers that a remote run does not count as members; see matchMembersToCluster.
+	unmatched []brokerState
 
 	// mode is modeKRaft or modeZooKeeper, or empty if the mode is unknown.
 	mode string
@@ -94,6 +110,11 @@ func buildClusterStates(scope checks.Scope, observations checks.Observations) []
 func newClusterState(scope checks.Scope, view cluster.View[brokerState]) clusterState {
 	c := clusterState{View: view, scope: scope}
 	c.responding, c.foreign = splitByClusterID(view.Members)
+	if remote.HasTypedServers(scope) {
+		c.Members = c.withoutAliases()
+		c.responding, c.foreign = splitByClusterID(c.Members)
+		c.acceptOwnIDs()
+	}
 
 	for _, broker := range c.responding {
 		c.mode = cmp.Or(c.mode, broker.electionMode())
@@ -115,8 +136,12 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 
 	// The order of these assignments matters, because each may read the fields that were set before it.
 	c.nodeByID = c.mapIDsToNodes()
+	if remote.IsRun(scope) {
+		c.matchMembersToCluster()
+		c.nameSeparateControllers()
+	}
 	c.lost = xslices.Filter(c.Members, func(broker brokerState) bool {
-		return c.isAlive(broker) == cluster.No || broker.isDown() && c.quorum == nil
+		return c.isAlive(broker) == cluster.No || broker.isDown() && !c.isSilent(broker) && c.quorum == nil
 	})
 	c.partitions = c.collectPartitions()
 	return c
@@ -206,6 +231,10 @@ func (c clusterState) expectedIDSource() string {
 	return "broker_id in the inventory"
 }
 
+func (c clusterState) isMember(node string) bool {
+	return slices.Contains(cluster.NodeNames(c.Members), node)
+}
+
 // isInOtherCluster reports whether the broker belongs to a different cluster than most brokers do.
 func (c clusterState) isInOtherCluster(broker brokerState) bool {
 	return slices.Contains(cluster.NodeNames(c.foreign), broker.Node())
@@ -219,6 +248,9 @@ func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
 	// A broker that requires TLS or a login may work for clients that provide them.
 	if len(broker.RequiredSecurity) > 0 {
 		return cluster.Unknown
+	}
+	if c.isSilent(broker) {
+		return c.isListedAsAlive(broker)
 	}
 
 	others := xslices.Filter(c.responding, func(other brokerState) bool { return other.Node() != broker.Node() })
@@ -276,8 +308,14 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 // is down and no controller responds, but most brokers do respond. The switch can be slow: if the old controller hangs,
 // the brokers keep querying it for most of a minute.
 func (c clusterState) isElecting() bool {
-	hasMajority := 2*len(c.responding) > len(c.Members)
-	return c.quorum == nil && c.controllerUnreachable && hasMajority && len(c.lost) > 0
+	return c.quorum == nil && c.controllerUnreachable && c.doMostRespond() && len(c.lost)+len(c.silentBrokers()) > 0
+}
+
+func (c clusterState) doMostRespond() bool { return 2*len(c.responding) > len(c.Members) }
+
+// followsRelease reports whether Kafka must run in the mode of the scope's Carbonio release. A remote run cannot read that.
+func (c clusterState) followsRelease() bool {
+	return !remote.IsRun(c.scope) || c.scope.Self().HasKnownRelease()
 }
 
 // voterNodes returns the sorted nodes of the KRaft voters. The result is empty if the quorum is unknown.

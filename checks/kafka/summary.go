@@ -50,6 +50,10 @@ func (c clusterState) presenceOf(broker brokerState) (presence member.Presence, 
 		return member.Up, ""
 	case alive == cluster.No && broker.hasResponded():
 		return member.Down, "not in the cluster"
+	case c.isSilent(broker) && alive == cluster.No:
+		return member.Down, ""
+	case c.isSilent(broker) && broker.isDown():
+		return member.Silent, ""
 	case broker.isDown():
 		return summary.PresenceAfter(broker.Contact), ""
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -73,7 +74,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 		}
 		opts.NamesConfig = flags.Changed("config")
 		maps.Copy(opts.FlagSettings, readSettingFlags())
-		return rejectSplitHostList(cmd, suite, opts.InventoryPaths)
+		return cmp.Or(rejectSplitHostList(cmd, suite, opts.InventoryPaths), rejectSplitServers(cmd, suite, opts.Servers))
 	}
 	help.GroupFlags(flags, optionalCheckFlagGroup)
 

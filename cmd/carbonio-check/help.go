@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -174,15 +176,23 @@ func listCommandNames(root *cobra.Command) []string {
 const howToNameServers = "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
 	"From another machine, use carbonio-check fleet."
 
+// howToQuery returns the help for a cluster that can be checked from any machine.
+func howToQuery(cluster remote.Cluster, whichServers string) string {
+	return fmt.Sprintf("On one of the servers, it finds the others. From any other machine, add -i INVENTORY or "+
+		"--servers HOST[:PORT],…:\n\n  %s\n\n%s PORT is the port for %s, by default %d.",
+		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
+}
+
 // howToNameTargets says, by subject, how to name the servers or files that it checks.
 var howToNameTargets = map[string]string{
-	"directory": howToNameServers,
+	"directory": howToQuery(remote.LDAP, "Name every server."),
 	"mesh":      howToNameServers,
-	"postgres":  howToNameServers,
+	"postgres":  howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it."),
 	"zookeeper": howToNameServers,
-	"kafka":     howToNameServers,
+	"kafka":     howToQuery(remote.Kafka, "One broker is enough."),
 	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
 		"  certificate: {certificate: commercial.crt, key: commercial.key, chain: ca.crt}",
-	"s3":           "To name a bucket, set s3 in a configuration (-c). To measure its speed, add --benchmark.",
+	"s3": "To name a bucket, set s3 in a configuration (-c). Or export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and run this on any machine:\n\n  " +
+		remote.ExampleFor("s3") + "\n\nTo measure its speed, add --benchmark.",
 	"loadbalancer": "To name the load balancer, set loadbalancer in a configuration (-c).",
 }

@@ -32,6 +32,20 @@ func rejectSplitHostList(cmd *cobra.Command, suite checks.Suite, inventories []s
 	return nil
 }
 
+// rejectSplitServers is like rejectSplitHostList for --servers.
+func rejectSplitServers(cmd *cobra.Command, suite checks.Suite, lists []string) error {
+	names := namesBeforeDash(cmd)
+
+	for _, list := range lists {
+		for _, name := range names[min(1, len(names)):] { // The first is the subject.
+			if _, err := runner.Select(suite, []string{name}); err != nil && mayContinueHostList(list, name) {
+				return fmt.Errorf("a space separates %q from the value of --servers; join the servers with commas only", name)
+			}
+		}
+	}
+	return nil
+}
+
 // mayContinueHostList reports whether word looks more like a host of the list than like a misspelled check. It does if it
 // has more dots than a check's ID, or the same top-level domain as the list.
 func mayContinueHostList(list, word string) bool {

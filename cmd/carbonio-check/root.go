@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -44,6 +46,7 @@ const rootExamples = `  carbonio-check all
   carbonio-check all -i inventory
   carbonio-check all -o junit=report.xml
   carbonio-check upgrade
+  carbonio-check kafka --servers svc1.example.com
   carbonio-check dns hosts.syntax`
 
 // rootOptions are the flags of the root command, which checks this node.
@@ -122,6 +125,11 @@ func (o rootOptions) validate() error {
 	if o.report.HasFormat("playbook") && !o.probes.HasInventory() {
 		// The output format "playbook" needs an inventory. Report that now, not after a run that may take minutes.
 		return report.ErrNoInventory
+	}
+
+	if len(o.probes.Servers) > 0 && o.report.ChangesOnly && filepath.Clean(o.report.StateDir) == defaultStateDir {
+		return errors.New("with --servers, --changes requires its own --state DIR, one for each cluster, because " +
+			defaultStateDir + " holds the results of this machine")
 	}
 
 	var retryErr error

@@ -65,8 +65,13 @@ func formatClassicSubject(nodes, text string) string {
 	return "carbonio-check on " + nodes + ": " + text
 }
 
-// checkedNodeNames returns the nodes that ran probes, without a separate control node.
+// checkedNodeNames returns the nodes that ran probes, without a separate control node. For a remote run, it returns the
+// nodes that were queried.
 func checkedNodeNames(result report.Report) []string {
+	if slices.ContainsFunc(result.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsRemote }) {
+		return xslices.Map(result.Platform.Nodes, func(node report.Node) string { return node.Name })
+	}
+
 	vantages := checks.FilterPlatformVantages(result.Run.Vantages, func(name string) bool {
 		return slices.ContainsFunc(result.Platform.Nodes, func(node report.Node) bool { return node.Name == name })
 	})

@@ -72,12 +72,16 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
 	if !isFromFlag && topology.HostList != nil {
 		return fmt.Errorf("this machine's hostname, %s, is not in the list. If it is one of the nodes, add --as NAME. "+
-			"Otherwise, run carbonio-check fleet -i %s to check the nodes from here", name, inventoryPath)
+			"Otherwise, run carbonio-check fleet -i %s to check the nodes from here. "+
+			"Without SSH, you can check kafka, postgres or ldap with an inventory file or with --servers HOST", name, inventoryPath)
 	}
 	if !isFromFlag {
-		return fmt.Errorf(
-			"this machine's hostname, %s, is not in %s. If it is one of the nodes, its hostname is wrong: use --as NAME to check it as that node and see the fix. Otherwise, run carbonio-check fleet -i %[2]s to check the nodes from here, or carbonio-check inventory control -i %[2]s to check only the inventory and the control node",
-			name, inventoryPath)
+		return fmt.Errorf("this machine's hostname, %s, is not in %s. "+
+			"If it is one of the nodes, its hostname is wrong: use --as NAME to check it as that node and see the fix. "+
+			"Otherwise, run carbonio-check fleet -i %[2]s to check the nodes from here, "+
+			"or carbonio-check inventory control -i %[2]s to check only the inventory and the control node. "+
+			"Without SSH, you can check running clusters with carbonio-check kafka postgres ldap -i %[2]s, "+
+			"or one of them with carbonio-check kafka --servers HOST", name, inventoryPath)
 	}
 
 	nodeNames := xslices.Map(topology.Nodes, func(node platform.Node) string { return node.Name })

@@ -63,6 +63,19 @@ func (c Cluster) Example() string {
 	return "carbonio-check " + c.Command + " --servers " + c.ExampleServers
 }
 
+// ExampleFor returns a command that checks a subject from any machine, or "" if there is none.
+func ExampleFor(subject string) string {
+	if subject == "s3" {
+		return "carbonio-check s3 --endpoint https://s3.example.com --bucket mail"
+	}
+	for _, cluster := range Clusters {
+		if cluster.Subject == subject {
+			return cluster.Example()
+		}
+	}
+	return ""
+}
+
 // Port returns the port on which the cluster's members are queried, in any run.
 func (c Cluster) Port(scope checks.Scope) int {
 	if nodes := scope.Topology.Nodes; len(nodes) > 0 {

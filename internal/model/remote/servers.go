@@ -94,11 +94,10 @@ func parseServer(item string, defaultPort int) (host string, port int, err error
 // NormalizeHost returns the one spelling of an IP address or a host name, or "" if host is neither. A name needs no domain,
 // and may have underscores, as the names of containers do.
 func NormalizeHost(host string) string {
-	if address, err := netip.ParseAddr(host); err == nil && address.Zone() == "" {
+	name := strings.ToLower(strings.TrimSuffix(host, "."))
+	if address, err := netip.ParseAddr(name); err == nil && address.Zone() == "" {
 		return address.Unmap().String()
 	}
-
-	name := strings.ToLower(strings.TrimSuffix(host, "."))
 	if !platform.IsValidFQDN(strings.ReplaceAll(name, "_", "-") + ".example") {
 		return ""
 	}

@@ -1,0 +1,179 @@
+package kafka
+
+// This file has the findings that only a remote run has; see the package remoteview.
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/remoteview"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
+)
+
+func silenceOf(broker brokerState) remoteview.Silence {
+	silence := remoteview.Silence{Node: broker.Node()}
+	switch {
+	case !broker.hasHost():
+		silence.Problem = "has no usable address"
+	case broker.Target.Address == "":
+		silence.Problem = remoteview.DoesNotResolve
+	case len(broker.RequiredSecurity) > 0:
+		silence.Problem = broker.describeProblem()
+	case broker.Contact.State == peer.Open:
+		silence.Problem = fmt.Sprintf("%s on port %d, which may be a controller's port", broker.describeProblem(), broker.port())
+	default:
+		return remoteview.NewSilence(broker.Node(), broker.port(), broker.Contact)
+	}
+	return silence
+}
+
+func describeSilences(brokers []brokerState) string {
+	return strings.Join(xslices.Map(brokers, func(broker brokerState) string { return silenceOf(broker).String() }), "; ")
+}
+
+// explainMissingAnswer returns the reason why no broker has returned its metadata.
+func (c clusterState) explainMissingAnswer() checks.Finding {
+	for _, broker := range c.Members {
+		switch {
+		case len(broker.RequiredSecurity) > 0:
+			return brokersCheck.Unknown(c, remoteview.GroupTarget, "the state of Kafka is unknown, because %s", silenceOf(broker)).
+				WithRemedy(checks.Fixf("Name a PLAINTEXT listener with --servers HOST:PORT. Like Carbonio, carbonio-check uses " +
+					"neither TLS nor a login for Kafka."))
+		case !c.isSilent(broker):
+			return brokersCheck.UnknownFromProbe(broker, remoteview.GroupTarget)
+		}
+	}
+	return remoteview.NoAnswer(brokersCheck, c, remote.Kafka, xslices.Map(c.Members, silenceOf))
+}
+
+// judgeSilentBroker returns the findings of the checks that need the broker's own answer.
+func (c clusterState) judgeSilentBroker(broker brokerState) []checks.Finding {
+	node, silence := broker.Node(), silenceOf(broker)
+
+	var membership checks.Finding
+	switch c.isListedAsAlive(broker) {
+	case cluster.Yes:
+		return xslices.Map([]*checks.Check{brokersCheck, advertisedAddressCheck, spaceCheck}, func(check *checks.Check) checks.Finding {
+			return remoteview.OutOfReach(check, c, remote.Kafka, silence)
+		})
+	case cluster.Unknown:
+		membership = brokersCheck.Unknown(c, node, "%s, and the other brokers' lists may be out of date", silence)
+	case cluster.No:
+		membership = c.reportLostBroker(broker)
+	}
+
+	return []checks.Finding{
+		membership,
+		advertisedAddressCheck.CouldNotCheck(c, node, "%s", silence),
+		spaceCheck.Skip(c, node, "%s, so its free disk space is unknown", silence),
+	}
+}
+
+// reportLostBroker returns the failure for a silent broker that the cluster does not list as alive.
+func (c clusterState) reportLostBroker(broker brokerState) checks.Finding {
+	node := broker.Node()
+	isExpected := slices.ContainsFunc(c.expectedIDs(), func(id int32) bool { return c.nodeName(id) == node })
+
+	switch {
+	case !broker.hasHost():
+		return brokersCheck.Fail(c, node, "Kafka's %s is down, according to the other brokers", node).
+			WithRemedy(checks.Fixf("Check Kafka's status and log on the server with that ID. The cluster does not report its host."))
+	case !isExpected:
+		return brokersCheck.Fail(c, node, "%s, and the Kafka cluster does not list it", silenceOf(broker)).
+			WithRemedy(checks.Fixf("Check that the name is right.").Then(showStatusRemedy(node)))
+	case broker.Contact.State == peer.Refused:
+		return c.judgeDownBroker(broker)
+	}
+	return brokersCheck.Fail(c, node, "the Kafka broker on %s is down, according to the other brokers", node).
+		Got("from this machine, it %s", silenceOf(broker).Problem).
+		WithRemedy(showStatusRemedy(node))
+}
+
+// judgeEndpointRemotely is like judgeEndpoint, but blames no broker for the way in which this machine resolves names.
+func (c clusterState) judgeEndpointRemotely(broker brokerState, endpoint brokerEndpoint) checks.Finding {
+	node := broker.Node()
+	led, followersInSync := c.countLedPartitions(node)
+	isUnreachable := led > 0 && !followersInSync && len(c.lost) == 0
+
+	switch {
+	case remote.NormalizeHost(endpoint.Host) == node:
+	case broker.resolvesElsewhere() && isUnreachable:
+		return advertisedAddressCheck.Fail(broker, node,
+			"the Kafka broker on %s advertises %s, and no other broker replicates from it", node, endpoint.Host)
+	case !remote.HasTypedServers(c.scope):
+		return warnOfUnqualifiedName(broker, endpoint)
+	}
+
+	finding := advertisedAddressCheck.Pass(broker, node,
+		"the Kafka broker on %s advertises %s:%s", node, endpoint.Host, strconv.Itoa(int(endpoint.Port)))
+	return remoteview.NotChecked(finding, "the clients' DNS", remoteview.OnlyOnNode)
+}
+
+// completeRemoteFindings returns the findings with one entry for a lost quorum, and one for what cannot be read.
+func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks.Finding {
+	for i, finding := range findings {
+		switch {
+		case finding.Check == quorumCheck:
+			findings[i] = c.completeQuorumFinding(finding)
+		case finding.Check == transactionLogCheck && finding.Status == checks.Fail:
+			findings[i] = finding.CausedBy(partitionsCheck.Ref(clusterTarget))
+		case c.lacksQuorum() && (finding.Status == checks.Unknown || finding.Check == partitionsCheck):
+			findings[i] = finding.CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
+		}
+	}
+
+	for _, broker := range c.unmatched {
+		finding := brokersCheck.Skip(c, broker.Node(), "from this machine, %s; Kafka may list it under another name", silenceOf(broker))
+		finding.Notes = []string{finding.Message.String()}
+		findings = append(findings, finding)
+	}
+
+	if cause, isKnown := c.explainUnknownFindings(); isKnown {
+		return remoteview.GroupUnknown(c.scope, cause, findings)
+	}
+	return findings
+}
+
+func (c clusterState) completeQuorumFinding(finding checks.Finding) checks.Finding {
+	silent := xslices.Filter(c.silentBrokers(), brokerState.hasHost)
+
+	switch {
+	case c.mode == modeZooKeeper:
+		return remoteview.NotChecked(finding, "ZooKeeper's quorum", remoteview.OnlyOnNode)
+	case finding.Status == checks.Fail && c.lacksQuorum() && len(silent) > 0:
+		remedy := checks.Fixf("Find out whether Kafka runs on %s. If it does, check the connections from %s.",
+			english.List(cluster.NodeNames(silent)), english.List(cluster.NodeNames(c.responding)))
+		return finding.
+			WithEvidence("from here", "%s", describeSilences(silent)).
+			WithRemedy(cluster.RunOnMembers(remedy, silent, showStatusCommand).AsReadOnly())
+	}
+	return remoteview.NotChecked(finding, "the controllers' port", remoteview.OnlyOnNode)
+}
+
+// explainUnknownFindings returns what this machine lacks to read the cluster, and whether there is one such cause.
+func (c clusterState) explainUnknownFindings() (cause checks.Finding, isKnown bool) {
+	unconfirmed := cluster.Poll(c.silentBrokers(), c.isListedAsAlive).Unseen
+
+	switch {
+	case c.isElecting():
+		return quorumCheck.Unknown(c, remoteview.GroupTarget, "no Kafka controller is responding, so an election may be in progress").
+			Got("%s", describeSilences(c.silentBrokers())).
+			WithRemedy(checks.Fixf("Run the check again in a minute. If the result stays, read the brokers' logs.")), true
+	case !c.listsAllTopics():
+		return brokersCheck.Unknown(c, remoteview.GroupTarget, "Kafka's ACLs may hide a part of its state from a client without a login").
+			Want("Describe and DescribeConfigs for User:ANONYMOUS on the cluster and all topics, and a response from every broker").
+			WithRemedy(checks.Fixf("Run the check from a machine that has these rights, or use Kafka's own tools with a login.")), true
+	case c.mode == modeZooKeeper && len(unconfirmed) > 0:
+		return quorumCheck.Unknown(c, remoteview.GroupTarget, "ZooKeeper's quorum cannot be read, and too few Kafka brokers respond to assume it").
+			Got("%s", describeSilences(unconfirmed)).
+			WithRemedy(checks.Fixf("Run the check on one of the servers, or from a machine that reaches most of the brokers.")), true
+	}
+	return checks.Finding{}, false
+}

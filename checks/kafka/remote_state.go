@@ -1,0 +1,153 @@
+package kafka
+
+// This file decides who the brokers are, and which of them run, in a remote run; see the package remote.
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
+)
+
+// isSilent reports whether this is a remote run that has no answer from the broker, for which its own path may be to blame.
+func (c clusterState) isSilent(broker brokerState) bool {
+	return remote.IsRun(c.scope) && (broker.Target.Address == "" || broker.isDown() && len(broker.RequiredSecurity) == 0)
+}
+
+func (c clusterState) silentBrokers() []brokerState { return xslices.Filter(c.Members, c.isSilent) }
+
+// isOutOfReach reports whether the broker runs, but is silent to this machine.
+func (c clusterState) isOutOfReach(broker brokerState) bool {
+	return c.isSilent(broker) && c.isListedAsAlive(broker) == cluster.Yes
+}
+
+// isListedAsAlive returns the cluster's own answer about a silent broker. Without a quorum, the brokers repeat their last
+// list. They do not show whether ZooKeeper has one, so that is assumed only if most of them respond.
+func (c clusterState) isListedAsAlive(broker brokerState) cluster.Tristate {
+	isListed := slices.ContainsFunc(c.liveIDs(), func(id int32) bool { return c.nodeName(id) == broker.Node() })
+
+	switch {
+	case c.isElecting() && !isListed:
+		return cluster.No
+	case c.lacksQuorum(), isListed && c.mode == modeZooKeeper && !c.doMostRespond():
+		return cluster.Unknown
+	}
+	return cluster.FromBool(isListed)
+}
+
+// lacksQuorum reports whether the responding brokers have no controller that can change the metadata. Before Kafka 3.7, a
+// leader does not resign when it loses its voters (KAFKA-15489).
+func (c clusterState) lacksQuorum() bool {
+	return c.hasStaleMetadata() || c.quorum != nil && 2*len(xslices.Filter(c.quorum.Voters, c.quorum.isKeepingUp)) <= len(c.quorum.Voters)
+}
+
+// liveIDs returns the brokers that the cluster lists as alive. A broker that is cut off from the controller has no say.
+func (c clusterState) liveIDs() []int32 {
+	var ids []int32
+	for _, broker := range c.responding {
+		if !broker.ControllerUnreachable || c.quorum == nil {
+			ids = append(ids, xslices.Map(broker.LiveBrokers, func(endpoint brokerEndpoint) int32 { return endpoint.ID })...)
+		}
+	}
+	return xslices.SortedUnique(ids)
+}
+
+// expectedIDs returns the brokers that should run: the live ones, those with replicas, and the voters if brokers vote.
+func (c clusterState) expectedIDs() []int32 {
+	ids := c.liveIDs()
+	for _, broker := range c.responding {
+		for _, topic := range broker.Topics {
+			for _, partition := range topic.Partitions {
+				ids = append(ids, partition.Replicas...)
+			}
+		}
+	}
+	if c.quorum != nil && !c.hasSeparateControllers() {
+		ids = append(ids, xslices.Map(c.quorum.Voters, func(voter quorumVoter) int32 { return voter.ID })...)
+	}
+	return xslices.SortedUnique(ids)
+}
+
+func (c clusterState) hasSeparateControllers() bool {
+	return !slices.ContainsFunc(c.responding, func(b brokerState) bool { return strings.Contains(b.Roles, controllerRole) })
+}
+
+// wasNamed reports whether the user has named the broker, with --servers or in the inventory.
+func (c clusterState) wasNamed(broker brokerState) bool {
+	node, isKnown := c.scope.Topology.Node(broker.Node())
+	return isKnown && (c.scope.Topology.Inventory != nil || remote.IsTyped(node))
+}
+
+// withoutAliases returns each broker of a run with --servers once. A typed server may be a tunnel or a load balancer for a
+// broker that the cluster lists under another name. That name is kept if the broker responds under it.
+func (c clusterState) withoutAliases() []brokerState {
+	isAliasOf := func(typed, listed brokerState) bool {
+		return c.wasNamed(typed) && !c.wasNamed(listed) && typed.hasResponded() && typed.Target.Ask.ID == "" &&
+			listed.Target.Ask.ID == strconv.Itoa(int(typed.ID)) && !c.isInOtherCluster(typed)
+	}
+
+	return slices.DeleteFunc(slices.Clone(c.Members), func(broker brokerState) bool {
+		return slices.ContainsFunc(c.Members, func(other brokerState) bool {
+			return isAliasOf(broker, other) && other.hasResponded() || isAliasOf(other, broker) && !broker.hasResponded()
+		})
+	})
+}
+
+// acceptOwnIDs drops the expected ID of each broker that has a unique one, because --servers prescribes none.
+func (c *clusterState) acceptOwnIDs() {
+	for i, broker := range c.Members {
+		claimants := xslices.Filter(c.responding, func(other brokerState) bool { return other.ID == broker.ID })
+		if broker.ID >= 0 && len(claimants) == 1 && claimants[0].Node() == broker.Node() {
+			c.Members[i].Target.Ask.ID = ""
+		}
+	}
+}
+
+// matchMembersToCluster adds a member for each expected broker that has none, because its host is unknown. It sets aside
+// the named servers that are silent and may be one of the brokers under another name, so that none counts twice.
+func (c *clusterState) matchMembersToCluster() {
+	liveIDs, expectedIDs := c.liveIDs(), c.expectedIDs()
+	isUnmatched := func(broker brokerState) bool {
+		return c.isSilent(broker) && broker.Target.Ask.ID == "" &&
+			!slices.ContainsFunc(expectedIDs, func(id int32) bool { return c.nodeName(id) == broker.Node() })
+	}
+	isSilentUnderOtherName := func(broker brokerState) bool { return c.isSilent(broker) && !c.wasNamed(broker) }
+
+	unmatched := xslices.Filter(c.Members, isUnmatched)
+	homeless := xslices.Filter(expectedIDs, func(id int32) bool {
+		// A live broker that the inventory lacks has a finding of its own.
+		isUnexpected := c.scope.Topology.Inventory != nil && len(unmatched) == 0 && slices.Contains(liveIDs, id)
+		return !isUnexpected && !c.isMember(c.nodeName(id))
+	})
+
+	if len(unmatched) == 1 && len(homeless) == 1 && !slices.ContainsFunc(c.Members, isSilentUnderOtherName) {
+		c.nodeByID[homeless[0]] = unmatched[0].Node()
+		return
+	}
+
+	for _, id := range homeless[:min(len(homeless), remote.MaxServers)] {
+		broker := brokerState{isKnownOnlyByID: true}
+		broker.Target.Node = "broker " + strconv.Itoa(int(id))
+		c.nodeByID[id] = broker.Node()
+		c.Members = append(c.Members, broker)
+	}
+	if slices.ContainsFunc(c.Members, isSilentUnderOtherName) {
+		c.unmatched = unmatched
+		c.Members = slices.DeleteFunc(c.Members, isUnmatched)
+	}
+}
+
+// nameSeparateControllers keeps the voters that are no brokers from being shown as such.
+func (c *clusterState) nameSeparateControllers() {
+	if c.quorum == nil {
+		return
+	}
+	for _, voter := range c.quorum.Voters {
+		if c.nodeByID[voter.ID] == "" {
+			c.nodeByID[voter.ID] = "controller " + strconv.Itoa(int(voter.ID))
+		}
+	}
+}
