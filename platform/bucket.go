@@ -22,6 +22,9 @@ type Bucket struct {
 
 	AccessKey SecretRef `yaml:"access_key" json:"access_key"`
 	SecretKey SecretRef `yaml:"secret_key" json:"secret_key"`
+
+	// IsFromFlags is set if the command line describes the bucket, so that messages name flags instead of settings.
+	IsFromFlags bool `yaml:"-" json:"is_from_flags,omitempty"`
 }
 
 // String returns the name of the bucket for messages, such as "carbonio-ha at s3.example.com:9000".
@@ -33,10 +36,13 @@ func (b Bucket) String() string {
 // Validate returns an error if the bucket's configuration is incomplete or malformed.
 // The error never quotes the endpoint, which may contain credentials by mistake.
 func (b Bucket) Validate() error {
-	if err := validateEndpoint(b.Endpoint); err != nil {
+	if err := b.validateEndpoint(); err != nil {
 		return err
 	}
 
+	if b.Bucket == "" && b.IsFromFlags {
+		return errors.New("--bucket is missing: expected the name of an existing bucket")
+	}
 	if b.Bucket == "" {
 		return errors.New("bucket is missing: expected the name of an existing bucket")
 	}
@@ -53,20 +59,23 @@ func (b Bucket) Validate() error {
 	return nil
 }
 
-// validateEndpoint returns an error unless endpoint is an HTTP or HTTPS URL with nothing but a host and a port.
-func validateEndpoint(endpoint string) error {
-	parsed, err := url.Parse(endpoint)
+// validateEndpoint returns an error unless the endpoint is an HTTP or HTTPS URL with nothing but a host and a port.
+func (b Bucket) validateEndpoint() error {
+	name, placeForKeys, placeForBucket := "endpoint", "access_key and secret_key", "the bucket key"
+	if b.IsFromFlags {
+		name, placeForKeys, placeForBucket = "--endpoint", "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", "--bucket"
+	}
+
+	parsed, err := url.Parse(b.Endpoint)
 	switch {
-	case endpoint == "":
-		return errors.New("endpoint is missing: expected a URL such as https://s3.example.com:9000")
-	case strings.Contains(endpoint, "@"):
-		return errors.New(
-			"endpoint contains credentials; remove them and use access_key and secret_key instead",
-		)
+	case b.Endpoint == "":
+		return fmt.Errorf("%s is missing: expected a URL such as https://s3.example.com:9000", name)
+	case strings.Contains(b.Endpoint, "@"):
+		return fmt.Errorf("%s contains credentials; remove them and use %s instead", name, placeForKeys)
 	case err != nil || parsed.Scheme != "http" && parsed.Scheme != "https" || parsed.Hostname() == "":
-		return errors.New("endpoint is not a URL such as https://s3.example.com:9000")
+		return fmt.Errorf("%s is not a URL such as https://s3.example.com:9000", name)
 	case strings.Trim(parsed.Path, "/") != "" || parsed.RawQuery != "" || parsed.Fragment != "":
-		return errors.New("endpoint may contain only a scheme, host and port; put the bucket name in the bucket key")
+		return fmt.Errorf("%s may contain only a scheme, host and port; put the bucket name in %s", name, placeForBucket)
 	}
 	return nil
 }

@@ -363,6 +363,8 @@ func TestFaults(t *testing.T) {
 
 				rendered := maskVariableText(checkstest.RenderFindings(foldConsequences(findings)))
 				checkstest.Golden(t, filepath.Join("testdata", "faults", name+".golden"), rendered)
+
+				requireNoSettingNamedWithFlags(t, mailstore, probes)
 			})
 		})
 	}

@@ -60,11 +60,3 @@ func markAvoidableProblems(scope checks.Scope, findings []checks.Finding) {
 		}
 	}
 }
-
-// withSuspect returns a failure with the trait for the setting that may have caused it, if there is one.
-func withSuspect(finding checks.Finding, setting mark.Trait) checks.Finding {
-	if setting != "" {
-		finding.Marks.Add(setting)
-	}
-	return finding
-}

@@ -61,6 +61,9 @@ func verdictToFinding(
 	case verdict.Verdict == s3bench.VerdictBelowPolicy:
 		finding = check.Fail(result, target, "in the bucket %s, %s", target, message).Got("%s", checks.Amount(verdict.Seen)).
 			Want("%s", verdict.Want)
+		if bucket := result.Target.Ask.Bucket; bucket.IsFromFlags {
+			finding = finding.WithRemedy(fixSlowStorage(bucket))
+		}
 	case run.Stopped != "":
 		finding = check.Unknown(result, target, "the benchmark ended early because %s; %s", run.Stopped, message)
 	default:

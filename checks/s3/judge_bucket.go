@@ -11,7 +11,6 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
@@ -163,24 +162,26 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 			Want("an unchanged Host header").
 			WithRemedy(remedy)
 	case badCredentialsReasons[first.Code] != "", b.forbidsEverything():
-		return withSuspect(b.judgeRejectedCredentials(first), mark.WrongKeys)
+		return b.judgeRejectedCredentials(first)
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
-		remedy := checks.Fixf("Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.", first.Region)
-		finding := regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
+		remedy := fixSetting(config,
+			"Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.",
+			"Set --region to %s, and use the same region in Carbonio's bucket settings.", first.Region)
+		return regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
 			cmp.Or(config.Region, "us-east-1")).
-			Got("%s", cmp.Or(config.Region, "no region configured")).
+			Got("%s", cmp.Or(config.Region, byOrigin(config, "no region configured", "no --region"))).
 			Want("%s", first.Region).
 			WithRemedy(remedy)
-		return withSuspect(finding, mark.WrongRegion)
 	case first.Code == codeNoSuchBucket:
-		remedy := checks.Fixf("List the existing buckets, then correct the bucket name in the configuration "+
-			"or create the bucket.").
+		remedy := fixSetting(config,
+			"List the existing buckets, then correct the bucket name in the configuration or create the bucket.",
+			"Correct --bucket to the name of an existing bucket, or create the bucket.").
 			Inspect("%s s3 ls", b.awsCommand())
 		finding := bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
 			WithRemedy(remedy)
-		return headline.Mark(withSuspect(finding, mark.WrongBucket), "the S3 bucket does not exist", "the S3 bucket exists now")
+		return headline.Mark(finding, "the S3 bucket does not exist", "the S3 bucket exists now")
 	case first.isServerError():
 		return b.judgeServerErrors([]stepOutcome{first})
 	}
@@ -196,7 +197,9 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
-	remedy := checks.Fixf("Store valid keys in the files or environment variables that the settings access_key and secret_key refer to. Then test the keys.")
+	remedy := fixSetting(config,
+		"Store valid keys in the files or environment variables that the settings access_key and secret_key refer to. Then test the keys.",
+		"Give valid keys with --access-key-file and --secret-key-file, or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
 	if reason == accountBlockedReason || reason == "" {
 		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account. Then test the keys.")
 	}

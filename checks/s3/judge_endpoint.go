@@ -12,7 +12,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -67,14 +66,17 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
-				"not use the address of a management console or a web server.").
+			remedy := fixSetting(e.Target.Ask,
+				"In the configuration, set \"endpoint\" to the address and port of the S3 API. Do not use the address of a management console or a web server.",
+				"Set --endpoint to the address and port of the S3 API. Do not use the address of a management console or a web server.").
 				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
-			finding := endpointCheck.Fail(bucket, target, "the configured object storage endpoint %s is not an S3 API", target).
+			message := byOrigin(e.Target.Ask,
+				checks.Textf("the configured object storage endpoint %s is not an S3 API", target),
+				checks.Textf("the endpoint %s is not an S3 API", target))
+			return endpointCheck.Fail(bucket, target, "%s", message).
 				Got("%s", reason).
 				Want("an S3 response").
 				WithRemedy(remedy)
-			return withSuspect(finding, mark.WrongEndpoint)
 		}
 	}
 
@@ -87,7 +89,9 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		finding := endpointCheck.Warn(e, target, "the S3 endpoint %s uses plain HTTP, so mail crosses the network unencrypted", target).
 			Got("http").
 			Want("https").
-			WithRemedy(checks.Fixf("Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS."))
+			WithRemedy(fixSetting(e.Target.Ask,
+				"Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS.",
+				"Enable TLS on the object storage, then change --endpoint to HTTPS."))
 		return headline.Mark(finding, "S3 traffic is not encrypted", "S3 traffic is now encrypted")
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
@@ -104,11 +108,14 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
-		return withSuspect(finding, mark.NeedsPathStyle).WithRemedy(checks.Fixf(
-			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured))
+		return finding.WithRemedy(fixSetting(e.Target.Ask,
+			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.",
+			"Add --path-style, unless the bucket should have a separate hostname under %s. If that does not help, correct --endpoint.", configured))
 	}
-	return withSuspect(finding, mark.WrongEndpoint).
-		WithRemedy(checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.").
+	return finding.
+		WithRemedy(fixSetting(e.Target.Ask,
+			"Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.",
+			"Correct --endpoint or add its hostname to DNS, then test the lookup.").
 			InspectHere("getent ahosts %s", e.hostname()))
 }
 
@@ -135,34 +142,24 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 		}
 	}
 
+	if e.Target.Ask.IsFromFlags {
+		// The check's default remedy names the configuration.
+		firstRemedy = firstRemedy.Or(checks.Fixf("Check --endpoint. It needs the scheme, host and port of a running S3 API."))
+	}
+
 	switch len(lines) {
 	case 0:
 		return checks.Finding{}, false
 	case len(e.Addresses):
-		finding := endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
+		return endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
 			Got("%s", multiline.Join(lines)).
-			WithRemedy(firstRemedy)
-		return withSuspect(finding, e.suspectSetting(e.Addresses[0])), true
+			WithRemedy(firstRemedy), true
 	}
 	return endpointCheck.Fail(e, e.Target.Name,
 		"%d of the %d addresses of the object storage at %s cannot be used", len(lines), len(e.Addresses), e.Target.Name).
 		Got("%s", multiline.Join(lines)).
 		Want("a response from every address").
 		WithRemedy(firstRemedy), true
-}
-
-// suspectSetting returns the setting of the bucket that may keep an address from being used, or "".
-func (e endpointResult) suspectSetting(address addressData) mark.Trait {
-	cert := address.Certificate
-	switch {
-	case cert != nil && cert.Fault(e.At) == peer.UntrustedCA:
-		return mark.NeedsCAFile
-	case cert != nil && cert.Fault(e.At) == peer.NameMismatch && e.isValidForPathStyle(*cert):
-		return mark.NeedsPathStyle
-	case address.OtherScheme, address.Contact.State == peer.Refused:
-		return mark.WrongEndpoint
-	}
-	return ""
 }
 
 // withSubject returns a problem from addressProblem with the subject in place of its opening pronoun.
@@ -210,10 +207,14 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
 		return "it uses TLS, but the endpoint is set to plain HTTP",
-			checks.Fixf("Change the endpoint in the configuration to HTTPS.")
+			fixSetting(e.Target.Ask,
+				"Change the endpoint in the configuration to HTTPS.",
+				"Change --endpoint to HTTPS.")
 	case address.OtherScheme:
 		return "it uses plain HTTP, but the endpoint is set to HTTPS",
-			checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.")
+			fixSetting(e.Target.Ask,
+				"Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.",
+				"Enable TLS on the object storage, or change --endpoint to HTTP.")
 	case address.Status >= 500 && !address.Throttled:
 		remedy = checks.Fixf("Read the error response, then check the object storage and any proxy in front of it.").
 			InspectHere("curl -sS %s/", e.Target.Ask.Endpoint)
@@ -222,7 +223,9 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
 	case contact.State == peer.Refused:
-		remedy = checks.Fixf("Start the object storage and its proxy, or correct the endpoint's port in the configuration.")
+		remedy = fixSetting(e.Target.Ask,
+			"Start the object storage and its proxy, or correct the endpoint's port in the configuration.",
+			"Start the object storage and its proxy, or correct the port in --endpoint.")
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
 		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test the connection.").
@@ -247,7 +250,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		problem += ", only for " + cmp.Or(english.List(cert.Names), cert.Subject)
 		remedy = checks.Fixf("Use a hostname from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
-			remedy = checks.Fixf("Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.")
+			remedy = fixSetting(e.Target.Ask,
+				"Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.",
+				"Add --path-style, because the certificate covers the endpoint but not the bucket's hostname.")
 		}
 
 	case peer.UntrustedCA:
@@ -255,7 +260,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		if e.CAFileErr != "" {
 			problem += ", and " + errortext.Clause(e.CAFileErr)
 		}
-		remedy = checks.Fixf("Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store.")
+		remedy = fixSetting(e.Target.Ask,
+			"Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store.",
+			"Set --ca-file to the certificate of the issuing CA, and add the CA to Carbonio's trust store.")
 	}
 	return problem, remedy
 }

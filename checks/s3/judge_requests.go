@@ -194,7 +194,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		}
 		finding = permissionsCheck.Warn(b, target, "the test objects could not be deleted from the bucket %s", target).
 			CausedBy(consistencyCheck.Ref(target)).
-			WithRemedy(remedy.Run("carbonio-check s3bench clean -c carbonio-check.yaml"))
+			WithRemedy(remedy.Run("carbonio-check s3bench clean %s", benchmarkFlags(b.Target.Ask)))
 	default:
 		return permissionsCheck.Pass(b, target, "the access keys allow these operations: PUT, GET, HEAD, LIST, DELETE and multipart upload")
 	}

@@ -34,6 +34,11 @@ func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []
 	var vantages []string
 	var findings []checks.Finding
 	for result := range sharedBucketProbe.Results(observations) {
+		// A run with --endpoint may come from any machine, which need not know the platform's mailstores.
+		if params := result.Target.Ask; params.Bucket.IsFromFlags && len(params.Others) == 0 {
+			findings = append(findings, sharedBucketCheck.Skip(result, result.Target.Name, "one machine cannot test whether the bucket is shared"))
+			continue
+		}
 		if !isMailstore(scope, result.Vantage) {
 			findings = append(findings, sharedBucketCheck.Skip(result, result.Target.Name, "only mailstores must share the bucket"))
 			continue

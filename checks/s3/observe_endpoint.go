@@ -110,7 +110,7 @@ func trustedRoots(host checks.Host, bucket platform.Bucket) (*x509.CertPool, err
 	roots := peer.SystemRoots()
 	caPEM, err := readCAFile(host, bucket)
 	if err == nil && caPEM != nil && !roots.AppendCertsFromPEM(caPEM) {
-		err = fmt.Errorf("ca_file %s contains no PEM certificate", bucket.CAFile)
+		err = fmt.Errorf("%s %s contains no PEM certificate", byOrigin(bucket, "ca_file", "--ca-file"), bucket.CAFile)
 	}
 	return roots, err
 }

@@ -17,11 +17,11 @@ func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) 
 	}
 	accessKey, err := host.Secret(bucket.AccessKey)
 	if err != nil {
-		return nil, fmt.Errorf("access_key: %w", err)
+		return nil, byOrigin(bucket, fmt.Errorf("access_key: %w", err), err)
 	}
 	secretKey, err := host.Secret(bucket.SecretKey)
 	if err != nil {
-		return nil, fmt.Errorf("secret_key: %w", err)
+		return nil, byOrigin(bucket, fmt.Errorf("secret_key: %w", err), err)
 	}
 
 	caPEM, err := readCAFile(host, bucket)
@@ -54,7 +54,9 @@ func readCAFile(host checks.Host, bucket platform.Bucket) ([]byte, error) {
 		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 			err = pathErr.Err
 		}
-		return nil, fmt.Errorf("ca_file %s: %w", bucket.CAFile, err)
+		return nil, byOrigin(bucket,
+			fmt.Errorf("ca_file %s: %w", bucket.CAFile, err),
+			fmt.Errorf("--ca-file %s is not readable: %w", bucket.CAFile, err))
 	}
 	return []byte(content), nil
 }

@@ -433,9 +433,7 @@ var carbonioConnectionCheck = &checks.Check{
 
 const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
 
-var slowStorageRemedy = checks.Fixf("Repeat the benchmark while nothing else is running.").
-	RunHere(benchmarkCommand).
-	Then(checks.Fixf("Then check the object storage's disks and load. To test the network connection, run the checks network.path and network.mtu."))
+var slowStorageRemedy = fixSlowStorage(platform.Bucket{})
 
 var readRateMetric = &checks.Metric{
 	Name: "s3_read_bytes_per_second",

@@ -40,6 +40,7 @@ together with the data of other nodes.`,
 
 	addProbeFlags(cmd, suite, &opts)
 	addServersFlag(cmd.Flags(), &opts)
+	addS3CheckFlags(cmd, &opts.Bucket)
 	addDebugFlag(cmd)
 	addFleetRequestFlag(cmd, &isFleetNode)
 	return cmd

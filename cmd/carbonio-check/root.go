@@ -92,6 +92,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 	root.Flags().DurationVar(&opts.retry.MaxWait, "wait", 0,
 		"Retry failed checks until they pass, for at most `DURATION`")
 	help.GroupFlags(root.Flags(), timingFlagGroup)
+	addS3CheckFlags(root, &opts.probes.Bucket)
 	addReportFlags(root, suite, &opts.report)
 	addNotifyFlag(root, &opts.report)
 	addDebugFlag(root)

@@ -76,17 +76,7 @@ func addBucketFlags(cmd *cobra.Command, opts *bench.BucketOptions) {
 		"Read the buckets and requirements from the YAML file `FILE`. Default: the file in $"+config.DefaultFileVariable)
 	opts.ConfigPath = os.Getenv(config.DefaultFileVariable)
 
-	flags.StringVar(&opts.Bucket.Bucket, "bucket", "",
-		"Use the bucket `NAME`. This flag is required if the configuration lists more than one bucket")
-	flags.StringVar(&opts.Bucket.Endpoint, "endpoint", "", "Use the S3 server at `URL` instead of a configured server")
-	flags.StringVar(&opts.Bucket.Region, "region", "", "Use the S3 region `REGION`. Default: the region that the server reports")
-	flags.BoolVar(&opts.Bucket.PathStyle, "path-style", false, "Put the bucket name in the URL path instead of the hostname")
-	flags.StringVar(&opts.Bucket.CAFile, "ca-file", "", "Also trust the CA certificate in the PEM file `FILE`")
-
-	flags.StringVar(&opts.AccessKeyPath, "access-key-file", "",
-		"Read the access key from `FILE`. Default: the key in $AWS_ACCESS_KEY_ID")
-	flags.StringVar(&opts.SecretKeyPath, "secret-key-file", "",
-		"Read the secret key from `FILE`. Default: the key in $AWS_SECRET_ACCESS_KEY")
+	defineBucketFlags(flags, &opts.Flags, "Use the bucket `NAME`. This flag is required if the configuration lists more than one bucket")
 }
 
 // addWorkloadFlags adds the flags that define the benchmark's load.

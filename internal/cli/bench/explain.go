@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/s3"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -21,19 +20,9 @@ import (
 // accessCheckIDs are the checks that find what keeps a client from using a bucket.
 var accessCheckIDs = []string{"s3.endpoint", "s3.clock", "s3.region", "s3.credentials", "s3.bucket", "s3.operations", "s3.permissions"}
 
-// flagAdvice takes the place of a fix for the configuration, if flags describe the bucket.
-var flagAdvice = map[mark.Trait]string{
-	mark.WrongEndpoint:  "Check --endpoint. It needs the scheme, host and port of a running S3 API, and not those of a console.",
-	mark.NeedsPathStyle: "Add --path-style, unless the bucket should have a hostname of its own. If that does not help, correct --endpoint.",
-	mark.NeedsCAFile:    "Add --ca-file with the certificate of the issuing CA.",
-	mark.WrongRegion:    "Set --region to the bucket's region.",
-	mark.WrongKeys:      "Give valid keys with --access-key-file and --secret-key-file, or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.",
-	mark.WrongBucket:    "Correct --bucket, or create the bucket.",
-}
-
 // explainFailedStart returns the cause of a failed request and its fix, followed by err. It returns any other error, and
 // one for which the checks find no cause, as it is.
-func (a bucketAccess) explainFailedStart(ctx context.Context, suite checks.Suite, err error, isFromFlags bool) error {
+func (a bucketAccess) explainFailedStart(ctx context.Context, suite checks.Suite, err error) error {
 	if _, isFromRequest := errors.AsType[*store.Error](err); !isFromRequest || ctx.Err() != nil {
 		return err
 	}
@@ -45,11 +34,6 @@ func (a bucketAccess) explainFailedStart(ctx context.Context, suite checks.Suite
 	var advice string
 	if len(cause.Remedy) > 0 {
 		advice = cmp.Or(cause.Remedy[0].Summary, cause.Remedy[0].Advice)
-	}
-	if isFromFlags {
-		for _, trait := range cause.Marks.Traits() {
-			advice = cmp.Or(flagAdvice[trait], advice)
-		}
 	}
 	return fmt.Errorf("%s. %s (%w)", terminal.SanitizeLine(cause.Message.String()), advice, err)
 }

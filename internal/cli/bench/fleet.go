@@ -64,7 +64,6 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 	if err != nil {
 		return err
 	}
-	request.IsBucketFromFlags = opts.Bucket.Bucket.Endpoint != ""
 
 	workDir, release, err := fleetrun.AcquireWorkDir()
 	if err != nil {

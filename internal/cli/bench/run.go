@@ -106,8 +106,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 
 	result, err := measureWithProgress(ctx, env, opts, client, workload)
 	if err != nil && len(result.Left) == 0 {
-		isFromFlags := opts.Bucket.Bucket.Endpoint != "" || request != nil && request.IsBucketFromFlags
-		err = access.explainFailedStart(explainCtx, env.Suite, err, isFromFlags)
+		err = access.explainFailedStart(explainCtx, env.Suite, err)
 	}
 	if err != nil {
 		return err

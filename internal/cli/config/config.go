@@ -52,6 +52,19 @@ func (c Config) ApplyTo(scope *checks.Scope) {
 	scope.Notes = c.Notes
 }
 
+// SetFromFlags replaces a setting with a value from the command line. Its paths start at the current directory, and the
+// owner of the file that had set it no longer limits its secrets.
+func (c Config) SetFromFlags(setting checks.AnySetting, value any) error {
+	resolved, err := resolvePaths(".", value)
+	if err != nil {
+		return err
+	}
+
+	c.Settings[setting.Name()] = resolved
+	delete(c.untrustedOwnerByKey, setting.Name())
+	return nil
+}
+
 // Load reads and parses the configuration files at paths.
 func Load(suite checks.Suite, paths ...string) (Config, error) {
 	files, err := ReadFiles(paths)

@@ -50,8 +50,6 @@ type Request struct {
 	NotNodes []string `json:"not_nodes,omitempty"`
 	// Bucket is the bucket that fleet s3bench measures.
 	Bucket platform.Bucket `json:"bucket,omitzero"`
-	// IsBucketFromFlags is set if flags describe it, and not the configuration.
-	IsBucketFromFlags bool `json:"is_bucket_from_flags,omitempty"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
 	// NodesListen is set for fleet --listen.

@@ -50,6 +50,9 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	if err != nil {
 		return nil, err
 	}
+	if err := opts.validateBucketFlags(selection); err != nil {
+		return nil, err
+	}
 
 	progress, stopProgress := env.StartProgress()
 	defer stopProgress()

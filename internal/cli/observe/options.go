@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/bucketflags"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/tripstate"
@@ -31,6 +32,8 @@ type Options struct {
 	NamesConfig bool
 	// FlagSettings holds the settings that were given as flags, such as --trace. They override the configuration.
 	FlagSettings checks.Settings
+	// Bucket replaces the configured buckets, or chooses one of them.
+	Bucket bucketflags.Flags
 
 	// NodeName is this node's name in the inventory (--as). If it is empty, the hostname is used.
 	NodeName string
@@ -140,5 +143,6 @@ func LoadConfig(suite checks.Suite, opts Options) (config.Config, error) {
 	}
 
 	maps.Copy(loaded.Settings, opts.FlagSettings)
-	return loaded, nil
+	err = opts.Bucket.ApplyTo(&loaded, opts.ConfigPaths)
+	return loaded, err
 }

@@ -186,7 +186,8 @@ func (b scopeBuilder) buildForNode(ctx context.Context, hostname string, invento
 	}
 
 	// An inventory, a control node and a mounted image are checked without root.
-	vantage.Unprivileged = !b.selection.RunsAnywhere() && !b.opts.readsAnotherRoot() && b.host.Machine.UID() != 0
+	vantage.Unprivileged = !b.selection.RunsAnywhere() && !b.opts.readsAnotherRoot() && b.host.Machine.UID() != 0 &&
+		!b.checksOnlyEndpoint(vantage.Phase)
 
 	// The error is ignored, because the check "system.os" reports a missing os-release file.
 	vantage.OS, _ = machine.ReadOS(b.host)

@@ -98,6 +98,10 @@ func (l *reminderList) hasRunFor(checkID, target string) bool {
 	return slices.ContainsFunc(l.findingsByCheck[checkID], func(f *checks.Finding) bool { return f.Target == target && wasTried(f) })
 }
 
+func (l *reminderList) hasFindingFor(checkID, target string) bool {
+	return slices.ContainsFunc(l.findingsByCheck[checkID], func(f *checks.Finding) bool { return f.Target == target })
+}
+
 func (l *reminderList) addNodesWithoutBucket(findings []checks.Finding) {
 	reminder := Reminder{Name: "the S3 bucket", Reason: "only mailstores need it", Hint: `the subject "s3" shows why`}
 	for i := range findings {
@@ -170,6 +174,8 @@ func (l *reminderList) addBucket(node string) {
 		if (isHA || l.isConfigured("--benchmark")) && !l.hasRun(checkid.S3Throughput) {
 			l.add(checkid.S3Throughput, mark.Reminder{Name: "S3's speed", Reason: `needs "s3 --benchmark"`})
 		}
+	case len(buckets) > 0 && buckets[0].IsFromFlags && l.hasFindingFor(checkid.S3Bucket, buckets[0].String()):
+		// This machine has tried the bucket, and another finding shows what has stopped it.
 	case len(buckets) > 0 && soleserver.MayBe(l.scope, node):
 		l.add(checkid.S3Bucket, mark.Reminder{Name: name, Reason: `name the subject "s3"`})
 	case len(buckets) > 0:

@@ -1,0 +1,35 @@
+package observe
+
+import (
+	"errors"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/s3"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/bucketflags"
+	"carbonio-check/runner"
+)
+
+var errUnusedBucketFlags = errors.New("--endpoint, --bucket and the related flags need a check that tests this bucket, " +
+	"as in carbonio-check s3 --endpoint URL --bucket NAME")
+
+// validateBucketFlags returns a usage error if the bucket's flags are invalid, or if no selected check would use them.
+func (o Options) validateBucketFlags(selection runner.Selection) error {
+	// The checks without a setting test Carbonio's own buckets.
+	usesBucket := func(check *checks.Check) bool { return check.Wants != nil && selection.IsRequested(check.ID) }
+	if o.Bucket != (bucketflags.Flags{}) && !slices.ContainsFunc(s3.Module.Checks, usesBucket) {
+		return app.UsageError{Err: errUnusedBucketFlags}
+	}
+
+	if err := o.Bucket.Validate(); err != nil {
+		return app.UsageError{Err: err}
+	}
+	return nil
+}
+
+// checksOnlyEndpoint reports whether the run is about nothing but the bucket at --endpoint, which needs no root.
+// After the installation, the subject s3 also queries Carbonio.
+func (b scopeBuilder) checksOnlyEndpoint(phase checks.Phase) bool {
+	return b.opts.Bucket.Endpoint != "" && b.selection.HasOnlyModules(s3.Module.Name) && phase != checks.Health
+}
