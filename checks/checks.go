@@ -106,7 +106,7 @@ type Check struct {
 	Components []platform.Component
 	// Scenarios limits the check to platforms of one of these scenarios. If it is empty, the check applies to all.
 	Scenarios []Scenario
-	// NeedsNode is set on a cluster's check that a remote run leaves out; see [Vantage.IsRemote]. It names what is then not
+	// NeedsNode is set on a check that a remote run leaves out; see [Vantage.IsRemote]. It names what is then not
 	// checked, such as "HAProxy".
 	NeedsNode string
 

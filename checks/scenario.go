@@ -41,14 +41,15 @@ var ScenarioSetting = &Setting[string]{
 //
 // A failed discovery does not change the scenario, because the node's own files also show whether it has company.
 func (s Scope) Scenario() Scenario {
+	if s.Self().IsRemote && s.Topology.Discovery != nil {
+		return HA // With --servers, the user asks about a cluster, however few of its members are found.
+	}
 	if configured := ScenarioSetting.Value(s); configured != "" {
 		return Scenario(configured)
 	}
 
 	count := func(component platform.Component) int { return len(s.Topology.NodesWith(component)) }
 	switch {
-	case s.Self().IsRemote && s.Topology.Inventory == nil:
-		return HA // The user asks about a cluster, however few of its members are found.
 	case countServers(s.Topology) <= 1 && !hasUndiscoveredNodes(s.Topology):
 		return SingleServer
 	case count(platform.ComponentKafka) > 0, count(platform.ComponentDatabase) > 1, count(platform.ComponentDirectory) > 1,

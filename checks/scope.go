@@ -121,7 +121,7 @@ type Vantage struct {
 	Unprivileged bool `json:"unprivileged,omitempty"`
 	// IsImage is set if the probes have read a mounted system image (--root) instead of a running machine.
 	IsImage bool `json:"is_image,omitempty"`
-	// IsRemote is set if the machine has only queried clusters, as none of their members. Nothing else is known about it.
+	// IsRemote is set if the machine has only queried clusters or a bucket, as no node. Nothing else is known about it.
 	IsRemote bool `json:"is_remote,omitempty"`
 	// LDAPURL is the node's ldap_url, which lists the LDAP servers that its programs try. It is empty if it is unknown.
 	LDAPURL string `json:"ldap_url,omitempty"`

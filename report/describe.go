@@ -150,8 +150,7 @@ func formatPortList(ports []string, maxNames int) string {
 // commonDomainSuffix returns the domain that all names end with, such as ".example.com", or "" if there is none. It
 // tries only the full domain of the first name.
 func commonDomainSuffix(names []string) string {
-	_, domain, _ := strings.Cut(names[0], ".")
-	suffix := "." + domain
+	suffix := strings.TrimPrefix(names[0], english.ShortenNodeName(names[0]))
 	if !xslices.All(names, func(name string) bool { return strings.HasSuffix(name, suffix) }) {
 		return ""
 	}

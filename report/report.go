@@ -214,7 +214,7 @@ func (r Report) AllNodeNames() []string {
 	return append(r.VantageNames(), r.Platform.nodeNames()...)
 }
 
-// isRemote reports whether the run has queried clusters from a machine that is none of their members.
+// isRemote reports whether the run has queried clusters or a bucket from a machine that is no node.
 func (r RunInfo) isRemote() bool { return len(r.Vantages) == 1 && r.Vantages[0].IsRemote }
 
 // platformVantages returns the nodes that ran probes and belong to the platform, which excludes a separate control

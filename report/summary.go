@@ -202,7 +202,7 @@ func (r Report) hasInventoryWithoutRoles() bool {
 
 // headerFacts returns the items of a report's header, which end with the configuration files.
 func headerFacts(report Report) []string {
-	facts := []string{"checked from outside"}
+	facts := []string{"remote run"}
 	if !report.Run.isRemote() {
 		facts = platformFacts(report)
 	} else if report.Run.Inventory != "" {

@@ -153,8 +153,8 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 		p.drawReminders(report)
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
-		p.drawRemoteExamples()
 		p.drawHowToCheckSomething(report)
+		p.drawRemoteExamples()
 	}
 	if len(e.files) > 0 {
 		p.WriteParagraph(0, 2, plainSpan("Wrote "+terminal.SanitizeLine(listWithAnd(e.files, len(e.files)))))
@@ -178,7 +178,7 @@ func (p *terminalPage) drawRemoteExamples() {
 		}
 	}
 	if len(examples) > 0 {
-		p.WriteParagraph(2, 4, plainSpan("On any machine, you can name what to check:"))
+		p.WriteParagraph(2, 4, plainSpan("Or name the servers, which works from any machine:"))
 	}
 	for _, example := range examples {
 		p.WriteLine(4, commandSpan(example))

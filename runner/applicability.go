@@ -34,6 +34,9 @@ func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 func (v probingNode) skipReason(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
 ) string {
+	if v.IsRemote && check.NeedsNode != "" {
+		return "can be checked only on the node itself"
+	}
 	if reason := phaseSkipReason(check, scope, v.Vantage); reason != "" {
 		return reason
 	}
@@ -42,13 +45,11 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
-	if v.IsRemote {
-		return remoteSkipReason(check)
-	}
-
 	hasInventory := scope.Topology.InventoryOrList() != nil
 	isRequested := check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope)
 	switch {
+	case v.IsRemote:
+		return ""
 	case isRequested && (scope.Topology.HostList != nil || len(check.Components) == 0):
 		return "" // This includes the control node, which has the files of a new certificate.
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
@@ -63,14 +64,6 @@ func (v probingNode) skipReason(
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
 	return "this node has no " + strings.Join(titles, " or ")
-}
-
-// remoteSkipReason returns why a remote run leaves out the check, or "" if it does not.
-func remoteSkipReason(check *checks.Check) string {
-	if check.NeedsNode != "" {
-		return "can be checked only on the node itself"
-	}
-	return ""
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are

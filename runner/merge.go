@@ -58,7 +58,7 @@ func Merge(runs []Node) (MergedRun, error) {
 	}
 
 	if i := slices.IndexFunc(runs, func(run Node) bool { return run.Scope.Self().IsRemote }); i >= 0 && len(runs) > 1 {
-		return MergedRun{}, fmt.Errorf("%s was collected from outside the platform, so it must be judged on its own", runs[i].File)
+		return MergedRun{}, fmt.Errorf("%s comes from a remote run, so it must be judged on its own", runs[i].File)
 	}
 
 	reference, tieNotes := pickRunWithMajorityInventory(leastDamagedRuns(runs))

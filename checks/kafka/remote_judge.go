@@ -27,7 +27,7 @@ func silenceOf(broker brokerState) remoteview.Silence {
 	case len(broker.RequiredSecurity) > 0:
 		silence.Problem = broker.describeProblem()
 	case broker.Contact.State == peer.Open:
-		silence.Problem = fmt.Sprintf("%s on port %d, which may be a controller's port", broker.describeProblem(), broker.port())
+		silence.Problem = fmt.Sprintf("on port %d %s; a controller's port does that", broker.port(), broker.describeProblem())
 	default:
 		return remoteview.NewSilence(broker.Node(), broker.port(), broker.Contact)
 	}
@@ -151,7 +151,7 @@ func (c clusterState) completeQuorumFinding(finding checks.Finding) checks.Findi
 		remedy := checks.Fixf("Find out whether Kafka runs on %s. If it does, check the connections from %s.",
 			english.List(cluster.NodeNames(silent)), english.List(cluster.NodeNames(c.responding)))
 		return finding.
-			WithEvidence("from here", "%s", describeSilences(silent)).
+			WithEvidence("silent", "%s", describeSilences(silent)).
 			WithRemedy(cluster.RunOnMembers(remedy, silent, showStatusCommand).AsReadOnly())
 	}
 	return remoteview.NotChecked(finding, "the controllers' port", remoteview.OnlyOnNode)

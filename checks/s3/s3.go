@@ -407,6 +407,7 @@ var volumesCheck = &checks.Check{
 		platform.SourceManualStorages,
 	},
 	Phases:     healthPhaseList,
+	NeedsNode:  "Carbonio's own buckets",
 	Scenarios:  []checks.Scenario{checks.HA},
 	Components: mailstoreComponentList,
 	Probes:     carbonioProbeList,
@@ -427,6 +428,7 @@ var carbonioConnectionCheck = &checks.Check{
 		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
 	},
 	Phases:     healthPhaseList,
+	NeedsNode:  "Carbonio's own buckets",
 	Components: mailstoreComponentList,
 	Probes:     carbonioProbeList,
 }

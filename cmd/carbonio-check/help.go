@@ -178,8 +178,8 @@ const howToNameServers = "Run it on one of the servers, which finds the others. 
 
 // howToQuery returns the help for a cluster that can be checked from any machine.
 func howToQuery(cluster remote.Cluster, whichServers string) string {
-	return fmt.Sprintf("On one of the servers, it finds the others. From any other machine, add -i INVENTORY or "+
-		"--servers HOST[:PORT],…:\n\n  %s\n\n%s PORT is the port for %s, by default %d.",
+	return fmt.Sprintf("On one of the servers, it finds the others. From any other machine, give an inventory (-i) or "+
+		"name the servers:\n\n  %s\n\n%s In HOST:PORT, the port is that of %s, by default %d.",
 		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
 }
 

@@ -49,6 +49,7 @@ func TestScripts(t *testing.T) {
 	for dir, setUp := range map[string]func(*testscript.Env) error{
 		"script":  func(*testscript.Env) error { return nil },
 		"s3bench": startObjectStores,
+		"remote":  startBrokers,
 	} {
 		testscript.Run(t, testscript.Params{
 			Dir:                 filepath.Join("testdata", dir),

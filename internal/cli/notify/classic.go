@@ -68,7 +68,7 @@ func formatClassicSubject(nodes, text string) string {
 // checkedNodeNames returns the nodes that ran probes, without a separate control node. For a remote run, it returns the
 // nodes that were queried.
 func checkedNodeNames(result report.Report) []string {
-	if slices.ContainsFunc(result.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsRemote }) {
+	if isRemoteRun(result) && len(result.Platform.Nodes) > 0 {
 		return xslices.Map(result.Platform.Nodes, func(node report.Node) string { return node.Name })
 	}
 
@@ -76,6 +76,10 @@ func checkedNodeNames(result report.Report) []string {
 		return slices.ContainsFunc(result.Platform.Nodes, func(node report.Node) bool { return node.Name == name })
 	})
 	return xslices.Map(vantages, func(vantage checks.Vantage) string { return vantage.Node })
+}
+
+func isRemoteRun(result report.Report) bool {
+	return slices.ContainsFunc(result.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsRemote })
 }
 
 // leadingGroup returns the group for the subject. That is the worst, unless an outage has ended and none has begun.

@@ -252,7 +252,7 @@ func validOr(text, fallback string) string {
 // describeNodes returns the nodes that have a fault. A fault without a node is that of the only one, or of the platform.
 func (w newsWriter) describeNodes(names []string) string {
 	if len(names) == 0 {
-		if vantages := w.Report.VantageNames(); len(vantages) == 1 && !reachedNoNode(w.Report) {
+		if vantages := w.Report.VantageNames(); len(vantages) == 1 && !reachedNoNode(w.Report) && !isRemoteRun(w.Report) {
 			return describeNodes(vantages)
 		}
 		return "platform"
@@ -261,10 +261,7 @@ func (w newsWriter) describeNodes(names []string) string {
 		return describeNodes(names)
 	}
 
-	return strings.Join(xslices.Map(names, func(name string) string {
-		host, _, _ := strings.Cut(name, ".")
-		return host
-	}), ", ")
+	return strings.Join(xslices.Map(names, english.ShortenNodeName), ", ")
 }
 
 // describeOpenHarm returns the worst harm that goes on, with a text such as "webmail is still down".

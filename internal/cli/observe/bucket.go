@@ -28,8 +28,8 @@ func (o Options) validateBucketFlags(selection runner.Selection) error {
 	return nil
 }
 
-// checksOnlyEndpoint reports whether the run is about nothing but the bucket at --endpoint, which needs no root.
-// After the installation, the subject s3 also queries Carbonio.
-func (b scopeBuilder) checksOnlyEndpoint(phase checks.Phase) bool {
-	return b.opts.Bucket.Endpoint != "" && b.selection.HasOnlyModules(s3.Module.Name) && phase != checks.Health
+// checksOnlyEndpoint reports whether the run is about the bucket at --endpoint, and about no node.
+func (b scopeBuilder) checksOnlyEndpoint() bool {
+	return b.opts.Bucket.Endpoint != "" && b.selection.HasOnlyModules(s3.Module.Name) &&
+		!b.opts.HasInventory() && b.opts.allowsRemoteRun()
 }

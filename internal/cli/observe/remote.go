@@ -26,17 +26,18 @@ func (o Options) validateServers() error {
 		return nil
 	case o.HasInventory():
 		return errors.New("--servers cannot be used with -i, because both name the servers")
-	case o.NodeName != "", o.readsAnotherRoot():
-		return errors.New("--servers cannot be used with --as or --root, because it checks nothing on this machine")
+	case !o.allowsRemoteRun():
+		return errors.New("--servers checks a running cluster and nothing on this machine, so leave out --as, --root and --phase")
 	case o.NoDiscovery:
 		return errors.New("--servers cannot be used with --no-discovery, because a cluster is judged with all of its members")
-	case !o.allowsRunningClusters():
-		return fmt.Errorf("--servers checks a running cluster, so it cannot be used with the phase %s", o.Phase)
 	}
 	return nil
 }
 
-func (o Options) allowsRunningClusters() bool { return o.Phase == "" || o.Phase == checks.Health }
+// allowsRemoteRun reports whether no option describes this machine as a node.
+func (o Options) allowsRemoteRun() bool {
+	return o.NodeName == "" && o.FleetRequest == nil && !o.readsAnotherRoot() && (o.Phase == "" || o.Phase == checks.Health)
+}
 
 // parseServers returns the value of --servers for the one cluster that is selected.
 func parseServers(lists []string, selection runner.Selection) (remote.Servers, error) {
@@ -69,10 +70,7 @@ func (b scopeBuilder) buildForServers(ctx context.Context) (checks.Scope, error)
 // A list of names does not say which nodes are their members.
 func (b scopeBuilder) mayRunRemotely(inventory *platform.Inventory) bool {
 	subjects := xslices.Map(remote.Clusters, func(cluster remote.Cluster) string { return cluster.Subject })
-	claimsToBeNode := b.opts.NodeName != "" || b.opts.FleetRequest != nil || b.opts.readsAnotherRoot()
-
-	return inventory != nil && !inventory.IsHostList && b.selection.HasOnlyModules(subjects...) &&
-		!claimsToBeNode && b.opts.allowsRunningClusters()
+	return inventory != nil && !inventory.IsHostList && b.selection.HasOnlyModules(subjects...) && b.opts.allowsRemoteRun()
 }
 
 // buildOutsideInventory returns the scope of a run on a machine that the inventory lacks.

@@ -132,6 +132,9 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	if len(b.opts.Servers) > 0 {
 		return b.buildForServers(ctx)
 	}
+	if b.checksOnlyEndpoint() {
+		return b.remoteScope(platform.Topology{})
+	}
 
 	inventory, err := b.loadInventory()
 	if err != nil {
@@ -186,8 +189,7 @@ func (b scopeBuilder) buildForNode(ctx context.Context, hostname string, invento
 	}
 
 	// An inventory, a control node and a mounted image are checked without root.
-	vantage.Unprivileged = !b.selection.RunsAnywhere() && !b.opts.readsAnotherRoot() && b.host.Machine.UID() != 0 &&
-		!b.checksOnlyEndpoint(vantage.Phase)
+	vantage.Unprivileged = !b.selection.RunsAnywhere() && !b.opts.readsAnotherRoot() && b.host.Machine.UID() != 0
 
 	// The error is ignored, because the check "system.os" reports a missing os-release file.
 	vantage.OS, _ = machine.ReadOS(b.host)

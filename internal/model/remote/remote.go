@@ -1,5 +1,6 @@
 // Package remote describes a remote run, which queries clusters from a machine that is treated as none of their members.
-// The user names the servers with --servers, or with an inventory that lacks this machine.
+// The user names the servers with --servers, or with an inventory that lacks this machine. A run of "s3 --endpoint" without
+// an inventory is remote too, and has no nodes.
 //
 // Such a run uses the usual probes and judges. The package remoteview has the rules that only its judges need.
 package remote

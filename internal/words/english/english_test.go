@@ -32,3 +32,8 @@ func TestWordsAgreeWithTheNumberOfItems(t *testing.T) {
 	assert.Equal(t, "both", english.All(2))
 	assert.Equal(t, "all 3", english.All(3))
 }
+
+func TestAddressesAreNotShortened(t *testing.T) {
+	assert.Equal(t, map[string]string{"10.0.0.11": "10.0.0.11", "svc2.example.com": "svc2"},
+		english.ShortenNodeNames([]string{"10.0.0.11", "svc2.example.com"}))
+}

@@ -1,9 +1,12 @@
 package english
 
-import "strings"
+import (
+	"net/netip"
+	"strings"
+)
 
-// ShortenNodeNames maps each node name to the part before its first dot.
-// It returns nil if that part is the same for two nodes.
+// ShortenNodeNames maps each node name to its [ShortenNodeName].
+// It returns nil if that is the same for two nodes.
 func ShortenNodeNames(nodes []string) map[string]string {
 	shortNames := map[string]string{}
 	isTaken := map[string]bool{}
@@ -12,7 +15,7 @@ func ShortenNodeNames(nodes []string) map[string]string {
 			continue
 		}
 
-		label, _, _ := strings.Cut(node, ".")
+		label := ShortenNodeName(node)
 		if isTaken[label] {
 			return nil
 		}
@@ -20,4 +23,13 @@ func ShortenNodeNames(nodes []string) map[string]string {
 		shortNames[node] = label
 	}
 	return shortNames
+}
+
+// ShortenNodeName returns a host name without its domain, or an IP address unchanged.
+func ShortenNodeName(node string) string {
+	if _, err := netip.ParseAddr(node); err == nil {
+		return node
+	}
+	label, _, _ := strings.Cut(node, ".")
+	return label
 }

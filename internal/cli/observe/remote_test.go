@@ -1,0 +1,78 @@
+package observe
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/machine"
+)
+
+// buildScopeOn returns the scope of a run on a machine with the given hostname, no files and no network.
+func buildScopeOn(t *testing.T, hostname string, opts Options, names ...string) (checks.Scope, error) {
+	t.Helper()
+	env := newTestEnv(t)
+	env.NewHost = func(string, time.Duration) (checks.Host, error) {
+		host, err := machine.FilesOnlyHost(t.TempDir())
+		host.Files = checkstest.FakeFiles(map[string]string{"etc/hostname": hostname})
+		host.Network = checkstest.FakeNetwork{LookupFunc: func(context.Context, string) ([]netip.Addr, error) {
+			return nil, errors.New("no such host")
+		}}
+		return host, err
+	}
+
+	selection, err := SelectChecks(env.Suite, names, nil)
+	require.NoError(t, err)
+	scope, _, err := BuildScope(t.Context(), env, opts, selection)
+	return scope, err
+}
+
+func saveFile(t *testing.T, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func TestOnlyClustersRunOutsideTheInventory(t *testing.T) {
+	opts := Options{InventoryPaths: []string{saveFile(t, "[kafka]\nsvc1.example.com\n")}, Phase: checks.Health}
+
+	scope, err := buildScopeOn(t, "runner", opts, "kafka", "postgres.leader", "ldap")
+	require.NoError(t, err)
+	assert.True(t, scope.Self().IsRemote)
+
+	scope, err = buildScopeOn(t, "svc1", opts, "kafka")
+	require.NoError(t, err)
+	assert.False(t, scope.Self().IsRemote)
+
+	for _, names := range [][]string{{"all"}, {"kafka", "consul"}} {
+		_, err = buildScopeOn(t, "runner", opts, names...)
+		require.ErrorContains(t, err, "runner, is not in")
+	}
+
+	opts.NodeName = "svc9"
+	_, err = buildScopeOn(t, "runner", opts, "kafka")
+	require.ErrorContains(t, err, "no such node")
+}
+
+func TestRemoteRunTakesLoginsOnlyFromANamedFile(t *testing.T) {
+	path := saveFile(t, "policy: {kafka_free: 5}\nlogins: {directory: {user: cn=config, password: {env: PASSWORD}}}\n")
+
+	for _, isNamed := range []bool{true, false} {
+		scope, err := buildScopeOn(t, "runner", Options{Servers: []string{"ldap1"}, ConfigPaths: []string{path}, NamesConfig: isNamed}, "ldap")
+		require.NoError(t, err)
+
+		_, hasLogin := scope.Settings["logins.directory"]
+		assert.Equal(t, isNamed, hasLogin)
+		assert.Contains(t, scope.Settings, "policy.kafka_free")
+	}
+}
