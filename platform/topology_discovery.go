@@ -24,6 +24,8 @@ type Discovery struct {
 	WebmailHostname string `json:"webmail_hostname,omitempty"`
 	// BrokerIDs holds the ID of each Kafka broker, by node name.
 	BrokerIDs map[string]string `json:"broker_ids,omitempty"`
+	// PatroniMembers holds the nodes that Patroni lists, by node name. It is set only with --servers.
+	PatroniMembers map[string]PatroniMember `json:"patroni_members,omitempty"`
 }
 
 // A DiscoverySource is a kind of configuration that names nodes. Observations store its value.
@@ -42,6 +44,14 @@ const (
 	DiscoveredOnThisNode     DiscoverySource = "this node"          // the node that ran the discovery
 	DiscoveredOnCommandLine  DiscoverySource = "--servers"          // the servers that the user has typed
 )
+
+// A PatroniMember is a node's entry in Patroni's member list.
+type PatroniMember struct {
+	// Name is a free text, such as "pg1".
+	Name string `json:"name,omitempty"`
+	// PostgresPort is zero if Patroni lists PostgreSQL at another address than the node's, as behind a tunnel.
+	PostgresPort int `json:"postgres_port,omitempty"`
+}
 
 // A DiscoveryGap is a source that could not be read, or not in full.
 type DiscoveryGap struct {
