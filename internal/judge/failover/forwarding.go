@@ -75,7 +75,7 @@ func NewForwarding(route Route) *Forwarding {
 // targets lists the statistics of this node and of the first mailstores and database connectors. The playbook installs
 // HAProxy on them if there are several members, unless they are LDAP servers.
 func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if len(scope.Topology.Nodes) == 1 {
+	if len(scope.Topology.Nodes) == 1 || scope.Self().IsRemote {
 		return nil, nil
 	}
 
