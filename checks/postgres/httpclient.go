@@ -33,11 +33,16 @@ func newHTTPClient(network checks.Network, address string) httpClient {
 	}
 }
 
+// An httpStatusError is an HTTP status other than 200.
+type httpStatusError int
+
+func (e httpStatusError) Error() string { return fmt.Sprintf("HTTP status %d", int(e)) }
+
 // getExpectingStatusOK requests the path, and returns an error unless the response has status 200.
 func (c httpClient) getExpectingStatusOK(ctx context.Context, path string) (peer.HTTPResponse, error) {
 	response, err := c.Get(ctx, c.baseURL+path, nil)
 	if err == nil && response.Status != http.StatusOK {
-		err = fmt.Errorf("HTTP status %d", response.Status)
+		err = httpStatusError(response.Status)
 	}
 	return response, err
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
 )
 
@@ -48,6 +49,9 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		}
 
 		findings = append(findings, state.judgeLogins(vantage.Node, observations)...)
+		if vantage.IsRemote {
+			findings = state.addRemoteLimits(state.groupLostDCS(findings), observations)
+		}
 	}
 
 	for result := range serverProbe.Results(observations) {
@@ -79,6 +83,10 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 
 // judgeCluster returns the findings that are based on the Patroni probe, and the resulting clusters.
 func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
+	if findings := c.judgeUnusableServers(); findings != nil {
+		return findings, nil
+	}
+
 	findings := []checks.Finding{
 		c.judgeMemberListAgreement(),
 		c.judgeLeader(),
@@ -91,14 +99,22 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 
 	times := responsetime.ByNode{}
 	for _, member := range c.Members {
-		times[member.Node()] = member.ResponseTimes
+		// From outside, a slow response may be the fault of the path.
+		if !remote.IsRun(c.scope) {
+			times[member.Node()] = member.ResponseTimes
+		}
 	}
 
 	readiness := map[string]failoverReadiness{}
 	var available cluster.PollResult[clusterMember]
 	for _, member := range c.Members {
-		membership := times.WarnIfSlow(c.judgeMembership(member), member, "Patroni")
-		findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
+		if member.isOutOfReach() {
+			findings = append(findings, c.skipOutOfReach(member)...)
+		} else {
+			membership := times.WarnIfSlow(c.judgeMembership(member), member, "Patroni")
+			findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
+		}
+
 		if c.isLeader(member) == cluster.Yes {
 			available.Yes = append(available.Yes, member)
 			continue
@@ -126,6 +142,9 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))
 	}
 
+	if c.lacksMemberList() {
+		return c.limitToTypedServers(findings), nil
+	}
 	if !knowsAllDatabaseNodes(c.scope) {
 		return c.limitToKnownMembers(findings), nil
 	}

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -23,6 +24,8 @@ import (
 func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	node := member.Node()
 	switch {
+	case remote.IsRun(c.scope) && member.isSilent():
+		return c.judgeSilentServer(memberListAgreementCheck, member)
 	case member.Target.Address == "":
 		return memberListAgreementCheck.UnknownAddress(member, node, node)
 	case member.lacksStatus() && member.Contact.State != "":
@@ -75,7 +78,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 	node := member.Node()
 	finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 		Got("%s", member.Contact).
-		Want("a response on port %s", strconv.Itoa(patroniPort)).
+		Want("a response on port %s", strconv.Itoa(remote.Patroni.Port(c.scope))).
 		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)).
 		CausedBy(checks.PingRef(node))
@@ -148,6 +151,10 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			"the Patroni cluster lists %s twice", listNames(duplicates)).
 			Got("%s", evidence).
 			Want("each member listed once")
+	case len(unexpected) > 0 && remote.HasTypedServers(c.scope):
+		return c.Unknown(memberListAgreementCheck,
+			"these members were not found when the run began, so they were not checked: %s", formatNames(unexpected)).
+			Got("%s", evidence)
 	case len(unexpected) > 0 && !knowsAllDatabaseNodes(c.scope):
 		return c.Unknown(memberListAgreementCheck,
 			"no inventory was given, so these cluster members were not checked: %s", formatNames(unexpected)).
@@ -168,11 +175,14 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 				Inspect("%s", listMembersCommand))
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
-	case len(reporters) < len(c.Members):
+	case len(reporters)+len(c.filterMembers(clusterMember.isOutOfReach)) < len(c.Members):
 		finding := c.Unknown(memberListAgreementCheck,
 			"some Patroni nodes did not return the member list%s", c.missingStatusSuffix())
 		withoutList := c.filterMembers(func(m clusterMember) bool { return m.Cluster == nil })
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding.Got("%s", evidence)), memberListAgreementCheck, withoutList)
+	case len(reporters) < len(c.Members):
+		return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
+			"the Patroni members are %s, according to %s", listNames(names), formatNodes(reporters))
 	}
 	return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
 		"all Patroni nodes agree on the member list (%s)", listNames(names))
@@ -195,13 +205,13 @@ func duplicateNames(sortedNames []string) []string {
 func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	node := member.Node()
 	if member.lacksStatus() {
-		return leaderLockCheck.Unknown(member, node, "%s did not report the state of its Consul connection", node).
+		return leaderLockCheck.Unknown(member, node, "%s did not report the state of its %s connection", node, c.dcsKind()).
 			CausedBy(memberListAgreementCheck.Ref(node))
 	}
 
-	evidence := checks.Textf("this Patroni version does not report its last contact with Consul")
+	evidence := checks.Textf("this Patroni version does not report its last contact with %s", c.dcsName())
 	if sinceContact, ok := member.timeSinceDCSContact(); ok {
-		evidence = checks.Textf("the last contact with Consul was %v ago", sinceContact)
+		evidence = checks.Textf("the last contact with %s was %v ago", c.dcsName(), sinceContact)
 	}
 	status := member.latestStatus()
 	staleHolder := c.staleLockHolder(member)
@@ -210,7 +220,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	switch {
 	case status.FailsafeActive:
 		failure = leaderLockCheck.Fail(member, node,
-			"Patroni on %s cannot reach Consul, so the cluster is running in failsafe mode", node).
+			"Patroni on %s cannot reach %s, so the cluster is running in failsafe mode", node, c.dcsName()).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case staleHolder != "":
 		replica := "the replica " + staleHolder
@@ -218,24 +228,24 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			replica = "this replica"
 		}
 		failure = leaderLockCheck.Fail(member, node,
-			"Patroni on %s is reading stale Consul data that lists %s as the leader", node, replica).
+			"Patroni on %s is reading stale %s data that lists %s as the leader", node, c.dcsKind(), replica).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 		// A replica that replaces a lost leader takes the lock some seconds before it is promoted.
 		failure = cluster.CausedByMembers(failure, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 	case c.hasLostDCS(member):
-		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
+		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach %s, which stores the leader lock", node, c.dcsName()).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
 			CausedBy(checks.PingRef(node), fault.NoPathToConsul.On(node).Ref())
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
 		failure = leaderLockCheck.Fail(member, node, "no Patroni member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	default:
-		return leaderLockCheck.Pass(member, node, "Patroni on %s can reach Consul, and the leader lock is held", node).
+		return leaderLockCheck.Pass(member, node, "Patroni on %s can reach %s, and the leader lock is held", node, c.dcsName()).
 			Got("%s", evidence)
 	}
 
 	return failure.
 		Got("%s", evidence).
-		Want("contact with Consul in the last %v, and one member that holds the leader lock", c.lockTTL()).
-		WithRemedy(leaderLockCheck.Remedy.OnNode(node))
+		Want("contact with %s in the last %v, and one member that holds the leader lock", c.dcsName(), c.lockTTL()).
+		WithRemedy(c.lostDCSRemedy(node))
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -35,6 +36,8 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 	case replication.hasSlowCommit():
 		finding = writesCheck.Warn(result, node, "PostgreSQL commits on %s have been waiting for a synchronous standby for up to %v",
 			node, amount.Period(toDuration(replication.OldestCommitSeconds)))
+	case remote.HasTypedServers(c.scope):
+		return writesCheck.Pass(result, node, "PostgreSQL on %s is in read-write mode", node)
 	default:
 		return writesCheck.Pass(result, node, "PostgreSQL on %s and its Carbonio databases are in read-write mode", node)
 	}

@@ -96,7 +96,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
 	// If not all database nodes are known, the leader may be one that was not probed.
-	if !xslices.All(possibleLeaders, c.hasLeftCluster) || !knowsAllDatabaseNodes(c.scope) {
+	if !xslices.All(possibleLeaders, c.hasLeftCluster) || !knowsAllDatabaseNodes(c.scope) || c.lacksMemberList() {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
@@ -172,6 +172,8 @@ func (c clusterState) describeRoles() multiline.Text {
 
 func (c clusterState) describeRole(member clusterMember) string {
 	switch {
+	case member.isOutOfReach():
+		return fmt.Sprintf("is listed with the role %s and the state %q", member.listedAs.Role, member.listedAs.State)
 	case member.hasStatus():
 		status := member.latestStatus()
 		return fmt.Sprintf("reports the role %s and the state %q on timeline %d", status.Role, status.State, status.Timeline)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -46,7 +47,10 @@ func (c clusterState) judgeLogins(vantage string, observations checks.Observatio
 		}
 
 		sessions = append(sessions, result)
-		connections := judgeConnectionLimits(judgeConnections(c.scope, result, data), result, data)
+		connections := judgeConnections(c.scope, result, data)
+		if !remote.HasTypedServers(c.scope) {
+			connections = judgeConnectionLimits(connections, result, data)
+		}
 		findings = append(findings,
 			c.markOutageIfNeeded(withLockWaits(connections, data)),
 			c.judgeReplicationSlots(result, data),
@@ -71,6 +75,10 @@ func (c clusterState) judgeLogins(vantage string, observations checks.Observatio
 
 // judgeFailedLogin returns the finding of the check postgres.connections for a node on which the login did not succeed.
 func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) checks.Finding {
+	if skip, ok := c.skipRemoteLogin(result, data); ok {
+		return skip
+	}
+
 	node := result.Target.Node
 	notAcceptingYet := data.Contact.State == peer.Refused || data.Refusal.Code == sqlStateCannotConnectNow
 	if notAcceptingYet && c.isReplicaStarting(node) {
@@ -126,6 +134,9 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	case data.SocketError != "":
 		return connectionsCheck.Skip(result, node,
 			"logins.postgres is not configured, and the user postgres cannot log in through the socket: %s", data.SocketError)
+	case data.Contact.State != "" && remote.IsRun(c.scope):
+		return connectionsCheck.Unknown(result, node, "from this machine, PostgreSQL on %s %s", node, data.Contact).
+			WithRemedy(checks.Fixf("Run the check on %s, because a single server may accept only local connections.", node))
 	case data.Contact.State != "":
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
 			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), address.Port(node, postgresPort))
@@ -151,8 +162,12 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		return markPossibleDemotion(warning, node)
 	case refusal.namesHBA():
 		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
-		remedy := checks.Fixf("The password was not tested. On %s, admit this user from this node in pg_hba.conf, or run "+
-			"carbonio-check on that node.", node).
+		client := "this node"
+		if remote.IsRun(c.scope) {
+			client = remote.VantageName
+		}
+		remedy := checks.Fixf("The password was not tested. On %s, admit this user from %s in pg_hba.conf, or run "+
+			"carbonio-check on that node.", node, client).
 			InspectOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
 		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not allow the user in logins.postgres", node).
 			Got("%s", refusal.Message).
@@ -287,6 +302,10 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 // judgeDatabaseOwners returns a failure for each Carbonio database with the wrong owner, and one finding for those that
 // are missing. If there are neither, it returns one pass.
 func (c clusterState) judgeDatabaseOwners(basis loginResult, data sqlSessionData) []checks.Finding {
+	if remote.HasTypedServers(c.scope) {
+		return []checks.Finding{skipConvention(databaseOwnersCheck)}
+	}
+
 	databases := xslices.Filter(data.Databases, func(d databaseOwnership) bool {
 		return slices.Contains(carbonioDatabases, d.Name)
 	})

@@ -24,6 +24,9 @@ func (m clusterMember) hasJustStarted() bool {
 // judgeReplica checks that a member that does not lead is running, streams from the leader and keeps up with it.
 func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	node := replica.Node()
+	if replica.isLost && !c.scope.IsSelected(memberListAgreementCheck.ID) {
+		return c.judgeSilentServer(replicasCheck, replica)
+	}
 	// This check depends on the check postgres.agreement, which reports why a replica returned no status.
 	if replica.lacksStatus() {
 		return replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node)
@@ -36,7 +39,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
 			"PostgreSQL on %s has diverged from %s because each node started the same timeline on its own", node, leader.Node()).
-			WithRemedy(reconcileForkRemedy(leader, replica)).
+			WithRemedy(c.reconcileForkRemedy(leader, replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
 
@@ -69,7 +72,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if finding.Status == checks.Fail {
 		finding = finding.CausedBy(dataDiskRef(node))
 	}
-	if leader.Status.WAL.Written != 0 {
+	if c.isLagKnown(replica, leader) {
 		finding = finding.WithMeasurement(replayLagMetric, float64(lag.unreplayed()))
 	}
 	if behind := c.lagOf(replica, leader); behind.Amount > 0 && finding.Status != checks.Pass {
@@ -77,6 +80,9 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	}
 
 	finding.Marks.SetVerboseEvidence("seen")
+	if hasOnlyListedLag(replica, leader) {
+		return finding.Got("the state %q in Patroni's member list", c.entryOf(replica).State)
+	}
 	return finding.Got("%s", describeWALPositions(replica, leader, lag.written))
 }
 
@@ -141,6 +147,8 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 			"PostgreSQL on %s is catching up with %s, and its connection is in the state %q", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
+	case hasOnlyListedLag(replica, leader) && !lag.isStuck() && !lag.wal.ReplayPaused:
+		return c.judgeListedLag(replica, lag)
 	}
 	return c.judgeLag(replica, leader, lag)
 }
@@ -157,11 +165,11 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 	lagRemedy := diagnoseReplayRemedy(node)
 	waitsForWAL := wal.Received > 0 && lag.written-wal.Received > wal.Received-wal.Replayed
 	if waitsForWAL {
-		lagRemedy = diagnoseTransferRemedy(node, leader.Node())
+		lagRemedy = c.diagnoseTransferRemedy(node, leader.Node())
 	}
 
 	switch {
-	case leader.Status.WAL.Written == 0:
+	case !c.isLagKnown(replica, leader):
 		return replicasCheck.Unknown(replica, node, "%s did not report how much WAL it has written", leader.Node())
 	case replica.latestStatus().WAL.ReplayPaused:
 		return replicasCheck.Warn(replica, node, "%s is receiving WAL, but replay is paused", node).

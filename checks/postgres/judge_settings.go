@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
@@ -26,6 +27,9 @@ var expectedPatroniSettings = map[string]int64{
 
 // judgeConfiguration compares Patroni's cluster-wide settings with those in Carbonio's Ansible playbook.
 func (c clusterState) judgeConfiguration() checks.Finding {
+	if remote.HasTypedServers(c.scope) {
+		return skipConvention(configurationCheck)
+	}
 	if !c.hasMemberWith(func(m clusterMember) bool { return m.Config != nil }) {
 		return c.addLostDCSCauses(c.Unknown(configurationCheck, "no Patroni member returned the cluster settings"))
 	}

@@ -58,7 +58,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 			"could not confirm that the newest timeline (%s) is in use because %s", newestText, c.describeLeaderProblem())
 		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
-	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
+	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasOwnStatus() && m.HistoryError == nil })
 	if len(history) == 0 && !historyWasRead {
 		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no Patroni member returned the failover history"))
 	}
@@ -156,7 +156,7 @@ func (c clusterState) formatFailoverCount(recentCount int, history []failoverEve
 func (c clusterState) memberWithForkedTimeline() (clusterMember, bool) {
 	leader, _ := c.soleLeader()
 	status := leader.latestStatus()
-	history := parseFailovers(leader.History)
+	history := parseFailovers(c.listReporterFor(leader).History)
 	if len(history) == 0 || !status.isRunningLeader() || status.Role == roleStandbyLeader {
 		return clusterMember{}, false
 	}
@@ -179,7 +179,7 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 	node := forked.Node()
 	timeline := strconv.Itoa(leader.latestStatus().Timeline)
 
-	remedy := reconcileForkRemedy(leader, forked)
+	remedy := c.reconcileForkRemedy(leader, forked)
 	if len(c.Members) > 2 {
 		remedy = remedy.Then(checks.Fixf("Repeat these steps on every replica that followed %s while it was the leader.", node))
 	}

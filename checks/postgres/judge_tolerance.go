@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -38,8 +39,9 @@ func maybeReadyForFailover(reason any) failoverReadiness {
 func (c clusterState) assessFailoverReadiness(member clusterMember, replication checks.Finding) failoverReadiness {
 	leader, _ := c.soleLeader()
 	status := member.latestStatus()
-	listing := leader.findListedMember(member.Target)
-	isAsynchronous := c.promotesOnlySynchronous() && leader.Cluster != nil && !listing.isSynchronousStandby()
+	reporter := c.listReporterFor(leader)
+	listing := reporter.findListedMember(member.Target)
+	isAsynchronous := c.promotesOnlySynchronous() && reporter.Cluster != nil && !listing.isSynchronousStandby()
 
 	switch {
 	case len(c.membersReportingPause()) > 0:
@@ -59,9 +61,9 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 	case status.WatchdogFailed:
 		return notReadyForFailover("its watchdog device is not usable")
 	case c.isFailsafeActive():
-		return maybeReadyForFailover("the cluster is running in failsafe mode without Consul")
+		return maybeReadyForFailover("the cluster is running in failsafe mode without " + c.dcsName())
 	case c.hasLostDCS(member):
-		return notReadyForFailover("it has lost its connection to Consul")
+		return notReadyForFailover("it has lost its connection to " + c.dcsName())
 	case c.areCommitsBlocked():
 		return notReadyForFailover("it is not a synchronous standby")
 	case isAsynchronous && c.isPatroniModeEnabled("synchronous_mode_strict"):
@@ -102,7 +104,7 @@ func (c clusterState) assessReplicaFreshness(
 		return maybeReadyForFailover(replication.Message)
 	case c.overdueReplayLag(replica, leader) > 0:
 		return maybeReadyForFailover("it must first replay the WAL that it has received")
-	case replica.Cluster == nil:
+	case replica.Cluster == nil && !replica.isOutOfReach():
 		return maybeReadyForFailover("it did not return the member list")
 	}
 	return failoverReadiness{canTakeOver: cluster.Yes}
@@ -139,7 +141,7 @@ const lastPatroniPromotingAnyReplica = "3.1.0"
 // mayPromoteAnyReplica reports whether Patroni may promote an asynchronous replica despite synchronous mode.
 // Old Patroni versions do so if there is no synchronous standby.
 func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
-	version := leader.latestStatus().Patroni.Version
+	version := c.listReporterFor(leader).latestStatus().Patroni.Version
 	isLenient := newerVersion(version, lastPatroniPromotingAnyReplica) == lastPatroniPromotingAnyReplica
 	return isLenient && c.promotesOnlySynchronous() && !c.listsSynchronousStandby()
 }
@@ -187,6 +189,10 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 	// A failover would not help, because the replicas have the leader's transaction IDs and usually its settings.
 	if c.leaderRefusesWrites() {
 		service.Able, service.Unseen = nil, nil
+	}
+
+	if remote.HasTypedServers(c.scope) {
+		return []checks.Cluster{service}
 	}
 
 	// The leader lock is in Consul. Without Consul the leader steps down, however many database nodes work.
@@ -255,8 +261,8 @@ func (c clusterState) judgeFailureTolerance(
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
 		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
-			"%d of %d database nodes are working, so PostgreSQL can lose %s if Consul keeps its quorum",
-			len(service.Able), len(service.Members), checks.CountOf(spare, "more node"))
+			"%d of %d database nodes are working, so PostgreSQL can lose %s if %s keeps its quorum",
+			len(service.Able), len(service.Members), checks.CountOf(spare, "more node"), c.dcsName())
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
 			"redundancy is unknown because %s may also be acting as the PostgreSQL leader", formatNodes(leaders.Unseen)).
@@ -268,6 +274,10 @@ func (c clusterState) judgeFailureTolerance(
 			Got("%s", evidence)
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members).
 			CausedBy(memberListAgreementCheck.Ref(clusterTarget))
+	case len(c.Members) == 1 && remote.HasTypedServers(c.scope):
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
+			"PostgreSQL will stop if %s fails, because Patroni lists no other member", formatNames(service.Able)).
+			WithRemedy(checks.Fixf("If the cluster has a replica, find out why its Patroni is not running. Otherwise add one."))
 	case service.Needs > 1:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL writes will hang if %s fails, because synchronous_mode_strict is on",

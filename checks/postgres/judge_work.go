@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -61,7 +62,7 @@ func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) check
 
 	var readOnly []string
 	for _, database := range data.Work.Writes.Databases {
-		if database.ReadOnly && isUsedByCarbonio(database.Name) {
+		if database.ReadOnly && isUsedByCarbonio(database.Name) && !remote.HasTypedServers(c.scope) {
 			readOnly = append(readOnly, database.Name)
 		}
 	}

@@ -139,6 +139,9 @@ func (d patroniData) isFullyComparedReplica() bool {
 // the replica's last status with the leader's first, so that writes between the requests do not count as lag.
 func (c clusterState) measureLag(replica, leader clusterMember) lagReading {
 	limits := lagLimits{failover: c.numericPatroniSetting("maximum_lag_on_failover"), replay: replayLagLimit(c.scope)}
+	if hasOnlyListedLag(replica, leader) {
+		return c.listedLag(replica, limits)
+	}
 	if position := replica.LeaderPosition; position != nil && position.Node == leader.Node() {
 		return replica.compareWithLeader(replica.Target, position.Written, limits)
 	}

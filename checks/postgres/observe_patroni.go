@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xtime"
+	"carbonio-check/platform"
 )
 
 const (
@@ -46,8 +47,12 @@ var recordedPatroniConfigKeys = []string{
 	"synchronous_mode", "synchronous_mode_strict", "failsafe_mode",
 }
 
-// patroniParams holds what the probe of a replica needs to compare it with the leader. None of it is stored.
+// patroniParams holds what the probe needs to know about the cluster, such as where a replica finds its leader.
 type patroniParams struct {
+	// Member is set only with --servers. It is empty for a server that Patroni does not list.
+	Member *platform.PatroniMember `json:"member,omitempty"`
+
+	isRemote       bool
 	members        []checks.Target[patroniParams]
 	replayLagLimit int64
 }
@@ -61,6 +66,8 @@ type patroniData struct {
 	Contact peer.Contact `json:"contact,omitzero"`
 	// PostgresContact records whether PostgreSQL itself responds. It is set only if Patroni returned no status.
 	PostgresContact peer.Contact `json:"database,omitzero"`
+	// RequiredCredential is what the API demands, such as "a login". Only a remote run sets it.
+	RequiredCredential string `json:"required_credential,omitempty"`
 
 	// IsFull is set if the member leads, and its PostgreSQL refused new connections repeatedly because it has too many.
 	IsFull bool `json:"full,omitempty"`
@@ -108,7 +115,12 @@ func (d patroniData) findListedMember(target patroniTarget) listedMember {
 	}
 	members := d.Cluster.Members
 
-	i := slices.IndexFunc(members, func(m listedMember) bool { return strings.EqualFold(m.Name, target.Node) })
+	name := target.Node
+	if target.Ask.Member != nil {
+		name = cmp.Or(target.Ask.Member.Name, name)
+	}
+
+	i := slices.IndexFunc(members, func(m listedMember) bool { return strings.EqualFold(m.Name, name) })
 	if host, _, _ := net.SplitHostPort(target.Address); i < 0 && host != "" {
 		i = slices.IndexFunc(members, func(m listedMember) bool { return m.Host == host })
 	}
@@ -167,15 +179,20 @@ func observePatroni(ctx context.Context, host checks.Host, target patroniTarget)
 		overTLS := &tlsNetwork{Network: host.Network}
 		tlsData, tlsErr := queryPatroni(ctx, overTLS, host.Network, target)
 
-		if tlsData.Status != nil {
+		switch {
+		case tlsData.Status != nil, tlsData.RequiredCredential != "":
 			data, err = tlsData, tlsErr
-		} else if overTLS.wantsCertificate.Load() {
+		case overTLS.wantsCertificate.Load() && target.Ask.isRemote:
+			return patroniData{RequiredCredential: "a TLS client certificate"}, nil
+		case overTLS.wantsCertificate.Load():
 			return patroniData{}, errors.New("the Patroni API requires a TLS client certificate")
+		case target.Ask.isRemote && isPostgresPort(ctx, host.Network, target.Address):
+			return notPatroni("this port is PostgreSQL's own"), nil
 		}
 	}
 
-	if data.latestStatus().isRunningLeader() {
-		data.IsFull = isOutOfConnections(ctx, host.Network, target.Address)
+	if address := postgresAddress(target); address != "" && data.latestStatus().isRunningLeader() {
+		data.IsFull = isOutOfConnections(ctx, host.Network, address)
 	}
 	return data, err
 }
@@ -183,14 +200,13 @@ func observePatroni(ctx context.Context, host checks.Host, target patroniTarget)
 // isOutOfConnections reports whether the PostgreSQL next to a Patroni refuses every client because it has too many.
 // PostgreSQL reports that before it asks for a password, so no login is needed. One refusal is not enough, because the
 // other probes of this run may hold the last connections for a moment.
-func isOutOfConnections(ctx context.Context, network checks.Network, patroniAddress string) bool {
-	host, _, _ := net.SplitHostPort(patroniAddress)
+func isOutOfConnections(ctx context.Context, network checks.Network, address string) bool {
 	isRefused := func() bool {
 		// A firewall may drop the connection, because not every node needs the database.
 		ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 		defer cancel()
 
-		reply, _ := startLogin(ctx, network, joinHostPort(host, postgresPort))
+		reply, _ := startLogin(ctx, network, address)
 		return reply.Refusal.Code == sqlStateTooManyConnections
 	}
 	return isRefused() && xtime.Sleep(ctx, requeryDelay) && isRefused()
@@ -229,7 +245,9 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 		}
 		meter.Responded(1)
 	})
-	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, network, target.Address) })
+	requests.Go(func() {
+		postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, network, postgresAddress(target))
+	})
 	requests.Go(func() { data.Cluster, clusterErr = dcsClient.fetchCluster(ctx) })
 	requests.Go(func() { data.History, _, historyErr = fetchJSON[[][]any](ctx, dcsClient, "/history") })
 	requests.Go(func() { data.Config = dcsClient.fetchConfig(ctx) })
@@ -238,6 +256,9 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 	data.History = data.History[max(0, len(data.History)-maxRecordedFailovers):]
 	if data.Status == nil {
 		meter.Finish()
+		if target.Ask.isRemote && statusErr != nil && statusClient.received.Load() && ctx.Err() == nil {
+			return classifyUnusableResponse(statusErr), nil
+		}
 		data.PostgresContact = postgresContact
 		return data, statusErr
 	}
@@ -332,7 +353,7 @@ func (c httpClient) fetchConfig(ctx context.Context) map[string]json.RawMessage 
 // SSLRequest, the only message that needs no login
 // (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
 func pingPostgresIfPatroniSilent(
-	ctx context.Context, gotStatus <-chan bool, network checks.Network, patroniAddress string,
+	ctx context.Context, gotStatus <-chan bool, network checks.Network, address string,
 ) peer.Contact {
 	waitCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
@@ -344,11 +365,15 @@ func pingPostgresIfPatroniSilent(
 	case <-waitCtx.Done():
 	}
 
-	host, _, err := net.SplitHostPort(patroniAddress)
-	if err != nil || ctx.Err() != nil {
+	return pingPostgres(ctx, network, address)
+}
+
+// pingPostgres returns the outcome of an SSLRequest, or the zero value if the address is empty.
+func pingPostgres(ctx context.Context, network checks.Network, address string) peer.Contact {
+	if address == "" || ctx.Err() != nil {
 		return peer.Contact{}
 	}
-	conn, err := network.Dial(ctx, "tcp", joinHostPort(host, postgresPort))
+	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
 		// The discarded error describes a problem on the probing node, such as too many open files.
 		// In that case contact is the zero value, which means that nothing is known about PostgreSQL.

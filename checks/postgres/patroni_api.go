@@ -27,19 +27,21 @@ type memberStatus struct {
 	Paused         bool `json:"pause,omitempty"`
 	// DCSLastSeen is the Unix time, in seconds, at which the member last reached the distributed configuration store
 	// (DCS), which in Carbonio is Consul.
-	DCSLastSeen      int64  `json:"dcs_last_seen,omitempty"`
-	SystemID         string `json:"database_system_identifier,omitempty"`
-	WatchdogFailed   bool   `json:"watchdog_failed,omitempty"`
-	RestartPending   bool   `json:"pending_restart,omitempty"`
-	ScheduledRestart *struct {
-		Schedule string `json:"schedule"`
-	} `json:"scheduled_restart,omitempty"`
-	Tags    failoverTags `json:"tags,omitzero"`
-	Patroni struct {
+	DCSLastSeen      int64             `json:"dcs_last_seen,omitempty"`
+	SystemID         string            `json:"database_system_identifier,omitempty"`
+	WatchdogFailed   bool              `json:"watchdog_failed,omitempty"`
+	RestartPending   bool              `json:"pending_restart,omitempty"`
+	ScheduledRestart *scheduledRestart `json:"scheduled_restart,omitempty"`
+	Tags             failoverTags      `json:"tags,omitzero"`
+	Patroni          struct {
 		Version string `json:"version"`
 		Scope   string `json:"scope"`
 		Name    string `json:"name,omitempty"` // Older Patroni versions do not report the member's name.
 	} `json:"patroni"`
+}
+
+type scheduledRestart struct {
+	Schedule string `json:"schedule"`
 }
 
 const (
@@ -157,6 +159,13 @@ type listedMember struct {
 	APIURL string       `json:"api_url,omitempty"`
 	Lag    lagBytes     `json:"lag,omitempty"`
 	Tags   failoverTags `json:"tags,omitzero"`
+
+	// Only a remote run uses the remaining fields. Port is PostgreSQL's, and ReplayLag needs Patroni 4.1.
+	Port             int               `json:"port,omitempty"`
+	Timeline         int               `json:"timeline,omitempty"`
+	ReplayLag        lagBytes          `json:"replay_lag,omitempty"`
+	PendingRestart   bool              `json:"pending_restart,omitempty"`
+	ScheduledRestart *scheduledRestart `json:"scheduled_restart,omitempty"`
 }
 
 func (m listedMember) isLeader() bool { return m.Role == "leader" || m.Role == roleStandbyLeader }
@@ -166,11 +175,13 @@ func (m listedMember) isSynchronousStandby() bool {
 	return m.Role == "sync_standby" || m.Role == "quorum_standby"
 }
 
-// failoverTags holds the Patroni tags that decide whether a member may be promoted.
+// failoverTags holds the Patroni tags that decide whether a member may be promoted, and whom it follows.
 // The values stay raw JSON, because Patroni passes on any type that it finds in its YAML file.
 type failoverTags struct {
 	NoFailover json.RawMessage `json:"nofailover,omitempty"`
 	Priority   json.RawMessage `json:"failover_priority,omitempty"`
+	// Replicatefrom names the replica from which this one streams.
+	Replicatefrom json.RawMessage `json:"replicatefrom,omitempty"`
 }
 
 // forbidsPromotion reports whether the tags exclude the member from a failover. The tag nofailover decides if it is
@@ -186,7 +197,7 @@ func (t failoverTags) forbidsPromotion() bool {
 }
 
 func (t failoverTags) isOversized() bool {
-	return max(len(t.NoFailover), len(t.Priority)) > maxResponseStringBytes
+	return max(len(t.NoFailover), len(t.Priority), len(t.Replicatefrom)) > maxResponseStringBytes
 }
 
 // parseJSONNumber returns the number in raw and whether there is one. It also accepts a number in quotes.

@@ -11,7 +11,8 @@
 // state is judged separately. Start reading at judgePostgres in judge.go.
 //
 // Patroni elects the leader through a lock in a distributed configuration store (DCS), which in Carbonio is Consul.
-// Messages call it Consul. The playbook is Carbonio's HA setup for Ansible.
+// Messages call it Consul, except with --servers. The files remote_*.go have what a remote run adds.
+// The playbook is Carbonio's HA setup for Ansible.
 package postgres
 
 import (
@@ -251,6 +252,7 @@ var serverCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
 	Probes:     []checks.AnyProbe{serverProbe, instancesProbe},
+	NeedsNode:  "services",
 	Limits: []string{
 		"The ports of the node's other PostgreSQL clusters are read from postgresql.conf, without its includes.",
 	},
@@ -275,6 +277,11 @@ var memberListAgreementCheck = &checks.Check{
 		"If a member's REST API requires a client certificate, the Patroni checks of that member are unknown. The " +
 			"API's server certificate is not verified.",
 		limits.SlowMembers,
+		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a run from outside may take " +
+			"it for a running member. Afterwards, the loss is reported only if --servers or the inventory names the member.",
+		"With --servers, a server that does not respond counts as lost unless Patroni lists its name or address.",
+		"Older Patroni versions do not report a member's own name. A replica behind a tunnel may then be mistaken for " +
+			"another replica that cannot be reached.",
 	},
 }
 
@@ -282,7 +289,7 @@ var leaderLockCheck = &checks.Check{
 	ID:       "postgres.unlocked",
 	Title:    "Every Patroni member can reach Consul, and one member holds the leader lock",
 	Headline: checks.Headline{Problem: "Patroni cannot use its leader lock", Repair: "Patroni's leader lock works again"},
-	Why: "If Patroni cannot renew its leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
+	Why: "If Patroni cannot renew its leader lock, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Fixf("Check that the local Consul agent works and that Patroni's Consul token is still valid.").
@@ -341,6 +348,8 @@ var replicasCheck = &checks.Check{
 			"login to the leader.",
 		"A replica that is delayed on purpose is recognized by a login to it, or by a tag that excludes it from " +
 			"failover. A lag in bytes above the limit is reported even for such a replica.",
+		"If a run from outside cannot reach a replica or its leader, it uses the lag that Patroni lists, which is a few " +
+			"seconds old. That list shows a lost connection since Patroni 3.0.4, and a stalled replay since 4.1.",
 	},
 }
 
@@ -559,6 +568,7 @@ var patroniUnitCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
 	Probes:     []checks.AnyProbe{systemdUnitsProbe},
+	NeedsNode:  "services",
 }
 
 var haproxyCheck = &checks.Check{
@@ -577,7 +587,8 @@ var haproxyCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
 	Phases:  healthPhaseOnly,
 	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
-	Probes: []checks.AnyProbe{haproxyProbe, patroniProbe},
+	Probes:    []checks.AnyProbe{haproxyProbe, patroniProbe},
+	NeedsNode: "HAProxy",
 	Limits: []string{
 		"With several database nodes, HAProxy is expected where Carbonio's playbook installs it. If your only " +
 			"mailstore uses another balancer, the check reports an outage that does not exist. Skip it there.",

@@ -126,9 +126,15 @@ func diagnoseReplayRemedy(node string) checks.Remedy {
 
 // diagnoseTransferRemedy returns the commands that show why WAL arrives slowly at a replica. The replica writes the WAL
 // to its disk before it confirms it.
-func diagnoseTransferRemedy(replica, leader string) checks.Remedy {
+func (c clusterState) diagnoseTransferRemedy(replica, leader string) checks.Remedy {
+	// With --servers, a node's name may be a label or a tunnel, which means nothing on the replica.
+	host := leader
+	if member := discoveredMember(c.scope, leader); member != nil {
+		host = cmp.Or(c.listReporter().findListedMember(patroniTarget{Node: member.Name}).Host, leader)
+	}
+
 	return checks.Fixf("Find out whether the network link from %s, or the replica's disk, is too slow for the leader's writes.", leader).
-		InspectOn(replica, "ping -c 20 -i 0.2 %s\nip -s link\nvmstat 1 5", leader).
+		InspectOn(replica, "ping -c 20 -i 0.2 %s\nip -s link\nvmstat 1 5", host).
 		Then(showJournalRemedy(replica))
 }
 

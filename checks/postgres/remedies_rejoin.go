@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -167,12 +168,19 @@ func replicationRoleRemedy(leader clusterMember) checks.Remedy {
 //
 // Patroni rewrites the failover history only if it is missing, so the old one would keep naming the replica as the origin
 // of the timeline. Its deletion is a comment, because the history is the only evidence of the fork.
-func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
+func (c clusterState) reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
 	dump := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`).
 		ByHand(shell.Commandf("(umask 077; %s)", fix.AsUser(postgresUser, "pg_dumpall > ~/postgres-$(date +%%s).sql")))
 	deleteHistory := shell.Commandf(
 		`CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' %s | tr -d '"') consul kv delete service/%s/history`,
 		patroniConfigPath, replica.clusterName())
+
+	resetHistory := checks.Fixf("Once %s has been reinitialized, uncomment and run this command. It deletes the incorrect "+
+		"failover history, and the leader creates a new one.", replica.Node()).
+		RunOn(replica.Node(), "# %s", deleteHistory)
+	if remote.HasTypedServers(c.scope) {
+		resetHistory = checks.Fixf("Once %s has been reinitialized, delete the cluster's key named history from the DCS.", replica.Node())
+	}
 
 	return checks.Fixf("Dump the databases of both nodes to root's home directory, because each may hold rows that the other lacks.").
 		RunOn(leader.Node(), "%s", dump).
@@ -180,7 +188,5 @@ func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
 		Then(
 			checks.Fixf("Compare the dumps, and add the missing rows on the leader before you go on."),
 			reinitRemedy(leader, replica),
-			checks.Fixf("Once %s has been reinitialized, uncomment and run this command. It deletes the incorrect "+
-				"failover history, and the leader creates a new one.", replica.Node()).
-				RunOn(replica.Node(), "# %s", deleteHistory))
+			resetHistory)
 }

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -26,6 +27,11 @@ type clusterMember struct {
 	sqlProvenance checks.Provenance
 	// applyDelay is the member's recovery_min_apply_delay, as read from any node. It is nil if it is unknown.
 	applyDelay *time.Duration
+
+	// listedAs is the entry from which a remote run has taken the status of a member that is out of its reach.
+	listedAs *listedMember
+	// isLost is set if a remote run gets no status from the member, and the cluster does not list it either.
+	isLost bool
 }
 
 // Node returns the name of the node that the member runs on.
@@ -112,7 +118,12 @@ func buildClusterStates(scope checks.Scope, observations checks.Observations) ma
 		for i, member := range view.Members {
 			view.Members[i].patroniName = findPatroniName(member, view.Members)
 		}
-		states[view.Vantage] = clusterState{View: view, scope: scope, provenance: combineProvenance(view.Members)}
+
+		state := clusterState{View: view, scope: scope, provenance: combineProvenance(view.Members)}
+		if remote.IsRun(scope) {
+			state.completeFromMemberList()
+		}
+		states[view.Vantage] = state
 	}
 	return states
 }
@@ -188,8 +199,12 @@ func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
 		return cluster.Yes
 	}
 
-	refusesConnections := member.sql.Contact.State == peer.Refused || member.PostgresContact.State == peer.Refused
-	if member.hasSQLData() || refusesConnections || c.replicationState(member) == stateStreaming {
+	isDown := member.sql.Contact.State == peer.Refused || member.PostgresContact.State == peer.Refused
+	if remote.IsRun(c.scope) {
+		// A refusal may come from a firewall in front of the cluster.
+		isDown = member.isLost && member.PostgresContact.State != peer.Open
+	}
+	if member.hasSQLData() || isDown || c.replicationState(member) == stateStreaming {
 		return cluster.No
 	}
 
@@ -247,13 +262,13 @@ func (c clusterState) lockHolder() (clusterMember, bool) {
 // leaderOrMajorityStatus returns the leader's status. If there is no leader, it returns the status that most members
 // agree with. Callers compare each member with this status, to find members that belong to another cluster.
 func (c clusterState) leaderOrMajorityStatus() memberStatus {
-	if leader, _ := c.soleLeader(); leader.hasStatus() {
+	if leader, _ := c.soleLeader(); leader.hasOwnStatus() {
 		return *leader.Status
 	}
 
 	var reference memberStatus
 	largestGroup := 0
-	members := c.filterMembers(clusterMember.hasStatus)
+	members := c.filterMembers(clusterMember.hasOwnStatus)
 	for _, member := range members {
 		group := xslices.Filter(members, func(other clusterMember) bool {
 			return other.Status.SystemID == member.Status.SystemID && !other.Status.isFromOtherClusterThan(*member.Status)
@@ -268,7 +283,7 @@ func (c clusterState) leaderOrMajorityStatus() memberStatus {
 // isFromOtherCluster reports whether the member's status shows that it belongs to another cluster or holds another
 // database.
 func (c clusterState) isFromOtherCluster(member clusterMember) bool {
-	return member.hasStatus() && member.Status.isFromOtherClusterThan(c.leaderOrMajorityStatus())
+	return member.hasOwnStatus() && member.Status.isFromOtherClusterThan(c.leaderOrMajorityStatus())
 }
 
 // acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
@@ -317,7 +332,7 @@ func (c clusterState) areCommitsBlocked() bool {
 
 	status := leader.latestStatus()
 	reportsSyncStates := xslices.All(status.Replication, func(s walSender) bool { return s.SyncState != "" })
-	if !status.isRunningLeader() || !reportsSyncStates {
+	if !status.isRunningLeader() || !reportsSyncStates || leader.isOutOfReach() {
 		return len(c.membersThatListedCluster()) > 0 && !c.listsSynchronousStandby()
 	}
 	return !slices.ContainsFunc(status.Replication, func(s walSender) bool {
@@ -363,7 +378,7 @@ func (c clusterState) replicationState(member clusterMember) string {
 			break
 		}
 	}
-	return state
+	return cmp.Or(state, c.listedReplicationState(member))
 }
 
 // hasLostDCS reports whether the member cannot reach the distributed configuration store (DCS), or reads outdated data

@@ -28,6 +28,9 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	case c.isLeader(node) == cluster.Yes:
 		status.Role = "leader"
 		return status
+	case node.isLost:
+		status.Presence = member.Down
+		return status
 	case node.lacksStatus() && connection == "":
 		status.Presence = summary.PresenceAfter(node.Contact)
 		return status
@@ -37,7 +40,7 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	}
 
 	status.Role = "replica"
-	if leader.findListedMember(node.Target).isSynchronousStandby() {
+	if c.listReporterFor(leader).findListedMember(node.Target).isSynchronousStandby() {
 		status.Role = "sync standby"
 	}
 	if node.lacksStatus() {
@@ -48,6 +51,9 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 
 	if hasLeader && leader.hasStatus() {
 		status.Detail = cmp.Or(connection, "not streaming")
+		if leader.isOutOfReach() && connection != "" {
+			status.Detail = c.entryOf(node).State
+		}
 		status.Lag = c.lagOf(node, leader)
 	}
 	return status
@@ -57,7 +63,7 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 func (c clusterState) lagOf(replica, leader clusterMember) member.Lag {
 	_, isForked := c.memberWithForkedTimeline()
 	timeline := replica.latestStatus().Timeline
-	if leader.Status.WAL.Written == 0 || isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
+	if !c.isLagKnown(replica, leader) || isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
 		return member.Lag{}
 	}
 	return member.Behind(c.measureLag(replica, leader).unreplayed(), member.Bytes)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -22,9 +23,9 @@ const loopbackAddress = "127.0.0.1:5432"
 type parameterlessTarget = checks.Target[checks.NoParams]
 
 // isPatroniCluster reports whether the platform runs Patroni. The playbook installs Patroni if the inventory has at
-// least two database nodes.
+// least two database nodes. With --servers, even one server is a Patroni.
 func isPatroniCluster(scope checks.Scope) bool {
-	return len(scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
+	return len(scope.Topology.NodesWith(platform.ComponentDatabase)) > 1 || remote.HasTypedServers(scope)
 }
 
 // knowsAllDatabaseNodes reports whether the topology has every database node, from an inventory or from a discovery.
@@ -63,14 +64,13 @@ func patroniTargets(scope checks.Scope, _ checks.Host) ([]patroniTarget, error) 
 	}
 
 	targets := xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) patroniTarget {
-		return patroniTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
+		params := patroniParams{Member: discoveredMember(scope, node.Name), isRemote: remote.IsRun(scope), replayLagLimit: replayLagLimit(scope)}
+		return patroniTarget{Name: node.Name, Node: node.Name, Address: remote.Patroni.Address(node), Ask: params}
 	})
-	params := patroniParams{
-		members:        xslices.Filter(targets, func(target patroniTarget) bool { return target.Address != "" }),
-		replayLagLimit: replayLagLimit(scope),
-	}
+
+	members := xslices.Filter(targets, func(target patroniTarget) bool { return target.Address != "" })
 	for i := range targets {
-		targets[i].Ask = params
+		targets[i].Ask.members = members
 	}
 	return targets, nil
 }
@@ -98,10 +98,15 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 			}
 		}
 
+		address := node.AddressWithPort(postgresPort)
+		if member := discoveredMember(scope, node.Name); member != nil {
+			address = typedLoginAddress(node, *member)
+		}
+
 		targets = append(targets, checks.Target[loginParams]{
 			Name:    node.Name,
 			Node:    node.Name,
-			Address: node.AddressWithPort(postgresPort),
+			Address: address,
 			Ask:     params,
 		})
 	}
@@ -153,6 +158,10 @@ func haproxyTargets(scope checks.Scope, host checks.Host) ([]checks.Target[hapro
 // expectedHAProxyPorts returns the ports on which HAProxy must listen on a node. In a cluster the playbook installs
 // HAProxy on every node except the LDAP servers, which need port 389 themselves (install_haproxy, haproxy.cfg).
 func expectedHAProxyPorts(scope checks.Scope, nodeName string) []int {
+	if remote.IsRun(scope) {
+		return nil
+	}
+
 	node := scope.Node(nodeName)
 	if !knowsAllDatabaseNodes(scope) || !isPatroniCluster(scope) || node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 		return nil

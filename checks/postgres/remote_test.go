@@ -1,0 +1,91 @@
+package postgres
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/platform"
+)
+
+// A remoteCluster is what a run with --servers has read from three members.
+type remoteCluster [3]patroniData
+
+// newRemoteCluster returns a healthy cluster in which only the replica pg2 responds.
+func newRemoteCluster() *remoteCluster {
+	status := &memberStatus{State: stateRunning, Role: "replica", ServerVersion: 140001, Timeline: 2, SystemID: "77"}
+	status.Patroni.Version = "4.1.0"
+	listing := &clusterListing{Members: []listedMember{
+		{Name: "pg1", Role: "leader", State: stateRunning, Timeline: 2},
+		{Name: "pg2", Role: "replica", State: stateStreaming, Timeline: 2},
+		{Name: "pg3", Role: "replica", State: stateStreaming, Timeline: 2},
+	}}
+
+	refused := patroniData{Contact: peer.Contact{State: peer.Refused}}
+	return &remoteCluster{refused, {Status: status, Cluster: listing}, refused}
+}
+
+func (r *remoteCluster) judge(t *testing.T) []checks.Finding {
+	discovery := &platform.Discovery{
+		KnownComponents: []platform.Component{platform.ComponentDatabase},
+		PatroniMembers:  map[string]platform.PatroniMember{},
+	}
+	scope := checks.Scope{
+		Topology: platform.Topology{Discovery: discovery},
+		Release:  platform.Newest,
+		Vantages: []checks.Vantage{{Node: remote.VantageName, Phase: checks.Health, IsRemote: true}},
+	}
+
+	var observations []checks.Observation
+	for i, data := range r {
+		node := checkstest.Node(fmt.Sprint("pg", i+1), fmt.Sprint("10.0.0.", i+1), platform.ComponentDatabase)
+		node.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnCommandLine}
+		scope.Topology.Nodes = append(scope.Topology.Nodes, node)
+		discovery.PatroniMembers[node.Name] = platform.PatroniMember{Name: node.Name}
+
+		observation := newObservation(t, remote.VantageName, patroniProbe.Kind, node.Name, data)
+		observation.Target.Address = remote.Patroni.Address(node)
+		observations = append(observations, observation)
+	}
+
+	findings, _ := judgePostgres(scope, checks.NewObservations(observations))
+	return findings
+}
+
+func TestRemoteRunTrustsTheMemberList(t *testing.T) {
+	for _, finding := range newRemoteCluster().judge(t) {
+		require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, finding.Status, finding.Message.String())
+		require.NotContains(t, finding.Message.String(), "Consul")
+	}
+}
+
+func TestRemoteRunFindsFaults(t *testing.T) {
+	faults := map[string]func(r *remoteCluster, listed []listedMember){
+		"on pg3 is not running":      func(_ *remoteCluster, l []listedMember) { l[2].State = "stopped" },
+		"on pg3 is not streaming":    func(_ *remoteCluster, l []listedMember) { l[2].State = stateRunning },
+		"on pg3 is on timeline 1":    func(_ *remoteCluster, l []listedMember) { l[2].Timeline = 1 },
+		"on pg3 is 2 MiB behind":     func(_ *remoteCluster, l []listedMember) { l[2].Lag = 2 << 20 },
+		"on pg3 is 32 MiB behind":    func(_ *remoteCluster, l []listedMember) { l[2].ReplayLag = 32 << 20 },
+		"the lag of pg3 as unknown":  func(_ *remoteCluster, l []listedMember) { l[2].Lag = unknownLag },
+		"on pg3 needs a restart":     func(_ *remoteCluster, l []listedMember) { l[2].PendingRestart = true },
+		"pg3 is missing":             func(r *remoteCluster, l []listedMember) { r[1].Cluster.Members = l[:2] },
+		"cluster has no leader":      func(r *remoteCluster, l []listedMember) { r[1].Cluster.Members = l[1:] },
+		"no server responds":         func(r *remoteCluster, _ []listedMember) { r[1] = r[0] },
+		"API requires a login":       func(r *remoteCluster, _ []listedMember) { r[1] = classifyUnusableResponse(httpStatusError(401)) },
+		"different Patroni clusters": func(r *remoteCluster, _ []listedMember) { r[2].Status = &memberStatus{SystemID: "78"} },
+	}
+
+	for want, inject := range faults {
+		t.Run(want, func(t *testing.T) {
+			servers := newRemoteCluster()
+			inject(servers, servers[1].Cluster.Members)
+
+			require.Contains(t, checkstest.RenderFindings(servers.judge(t)), want)
+		})
+	}
+}
