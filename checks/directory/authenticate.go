@@ -11,11 +11,11 @@ import (
 
 const codeUnauthenticatedServer = ldapclient.CodeUnauthenticated
 
-// endpoint returns port 389 of the server. The server of the node localNode is reached through its socket.
+// endpoint returns the LDAP port of the server. The server of the node localNode is reached through its socket.
 func (s ldapServer) endpoint(localNode string) ldapclient.Server {
 	return ldapclient.Server{
 		Name:          s.Name,
-		Address:       netip.AddrPortFrom(s.Address, ldapPort),
+		Address:       netip.AddrPortFrom(s.Address, s.port()),
 		IsLocal:       s.Name == localNode,
 		IsUnconfirmed: s.Unconfirmed,
 	}

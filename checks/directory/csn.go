@@ -55,7 +55,7 @@ func (v csnVector) format() multiline.Amount {
 // parseCSNs returns the change sequence numbers by server ID, from the values of the attribute contextCSN, which may
 // come in any order. It ignores invalid values. If two values have the same server ID, the later one wins.
 func (s directorySnapshot) parseCSNs(values []string) csnVector {
-	isMultiMaster := len(s.masters()) >= 2
+	isMultiMaster := len(s.masters()) >= 2 && !s.writesWithoutServerID()
 
 	vector := csnVector{}
 	for _, csn := range values {
@@ -129,6 +129,10 @@ func (g csnGap) existsOnlyOnWriter() bool {
 		return false
 	}
 
+	if g.sources[0].Suffix != "" {
+		return false // It is Carbonio's setup that leaves such changes.
+	}
+
 	ids := g.sources[0].serverIDs()
 	return len(ids) == 0 || slices.Contains(ids, g.serverID)
 }
@@ -168,7 +172,7 @@ func (s *serverState) hasReadableCSNs() bool {
 // hasNeverSynced reports whether the server has never finished its initial copy of the entries.
 // That is certain only if even the root DN, which may read everything, finds no contextCSN.
 func (s *serverState) hasNeverSynced() bool {
-	return s.User == rootDN && s.hasReadableCSNs() && len(s.Last.CSNs) == 0
+	return s.User == rootDN && s.Suffix == "" && s.hasReadableCSNs() && len(s.Last.CSNs) == 0
 }
 
 // isInSyncreplRefresh reports whether the server is in a refresh. In a refresh, a server compares all of its entries

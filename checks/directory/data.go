@@ -60,6 +60,11 @@ type serverState struct {
 	// ResponseTimes is empty if port 389 did not respond, and in observations of 0.4.0 and earlier.
 	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 
+	// Suffix is the DN of the directory that was read. Carbonio's is empty, and only --servers looks for another.
+	Suffix string `json:"suffix,omitempty"`
+	// HasOtherSuffixes is set if the server replicates further directories.
+	HasOtherSuffixes bool `json:"has_other_suffixes,omitempty"`
+
 	// User is the DN that the probe logged in as. It is empty if the server was read anonymously.
 	User string `json:"user,omitempty"`
 	// LoginError is the reason why the server was read anonymously.
@@ -92,6 +97,8 @@ type serverState struct {
 	onFirstResponse func(*ldapclient.Session)
 	// socketErr is the reason why the socket of the probing node's own server was not used.
 	socketErr error
+	// isVouchedFor is set by the judge of a remote run if only this machine cannot reach the server.
+	isVouchedFor bool
 }
 
 // newServerStates returns an empty state for each server.
@@ -200,6 +207,8 @@ type replicationConfig struct {
 	// MultiMaster is olcMirrorMode or olcMultiProvider, which lets a server accept writes although it replicates.
 	MultiMaster       bool               `json:"multi,omitempty"`
 	WriteRestrictions []writeRestriction `json:"barred,omitempty"`
+	// Polls is set if a typed server has an agreement of the type refreshOnly, which keeps no connection open.
+	Polls bool `json:"polls,omitempty"`
 }
 
 // A writeRestriction is an olcReadOnly or olcRestrict setting that makes a server refuse writes.

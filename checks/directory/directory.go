@@ -9,7 +9,8 @@
 // A master accepts writes, and a replica only copies them. A server fetches changes from a provider according to a
 // replication agreement, over a connection called a link. Every change has a change sequence number (CSN), and a
 // server's contextCSN attribute holds the last CSN that it has from each master. csn.go compares these.
-// separation.go finds the servers that hold another directory altogether.
+// separation.go finds the servers that hold another directory altogether. judge_remote.go adapts the findings to a
+// remote run, and typed_servers.go has the rules for a directory that need not be Carbonio's.
 package directory
 
 import (
@@ -198,6 +199,9 @@ var passwordsProbe = &checks.Probe[passwordParams, passwordData]{
 // Since its version 4.5.12, carbonio-core no longer depends on the package that has those commands.
 const clientToolsNote = "# Run the ldap commands on an LDAP server. Other nodes may lack them.\n"
 
+// nodeSetup names the checks of a node's own files and programs, which a remote run leaves out.
+const nodeSetup = "Carbonio's LDAP setup"
+
 var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var localServerProbe = localserver.NewProbe(programs.LDAP, programs.LDAP.Components...)
@@ -229,6 +233,10 @@ var reachableCheck = &checks.Check{
 			"certificate fail, and an unknown CA warns. Otherwise only an expired certificate warns.",
 		"If localconfig.xml cannot be read, as without root, the result for a refused StartTLS or a wrong name is " +
 			"unknown.",
+		"From outside the platform, certificates and response times fail nothing. --servers sets another port than 389, and " +
+			"leaves out LDAPS.",
+		"From outside the platform, a server that cannot be reached counts as up if cn=monitor on another shows a replication " +
+			"connection to the same name or address. Such a connection can outlast a power cut until TCP notices it.",
 	},
 }
 
@@ -247,8 +255,9 @@ var passwordsCheck = &checks.Check{
 		platform.SourceManualTroubleshooting.WithDetail("directory server, update credentials"),
 		platform.SourceBootstrapScript.WithDetail("checkLdapBind"),
 	},
-	Phases: healthPhaseOnly,
-	Probes: []checks.AnyProbe{passwordsProbe},
+	Phases:    healthPhaseOnly,
+	Probes:    []checks.AnyProbe{passwordsProbe},
+	NeedsNode: nodeSetup,
 	Limits: []string{
 		"No check sends a password to an LDAP server on another node whose certificate neither includes its name nor " +
 			"is the one deployed on this node.",
@@ -355,6 +364,7 @@ var futureCSNCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     serversProbeList,
+	NeedsNode:  "clocks",
 }
 
 var lagMetric = &checks.Metric{
@@ -390,6 +400,9 @@ var csnCheck = &checks.Check{
 			"look like a new pair. That is only a warning.", maxSetupDuration),
 		"The fix refills a rebuilt server only if the run logged in as cn=config, that server has no accounts but the " +
 			"installer's, and another master has some. Otherwise it exports both, and you decide.",
+		"A server that only polls for changes (refreshOnly) fails while a change waits for the next poll.",
+		"Without a login, stopped replication shows only once a change is missing.",
+		"With --servers, only one suffix is compared: the empty one, or else the first in alphabetical order that has a contextCSN.",
 	},
 }
 
@@ -478,6 +491,7 @@ var replicationToolsCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDirectory},
 	Probes:     []checks.AnyProbe{replicationToolsProbe},
+	NeedsNode:  nodeSetup,
 }
 
 var canaryCheck = &checks.Check{

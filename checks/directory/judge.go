@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -59,7 +60,12 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 
 	for _, state := range states {
 		state.attributeToSeparations(findings)
-		findings = state.groupWithheldLogins(findings)
+		if !remote.IsRun(scope) {
+			findings = state.groupWithheldLogins(findings)
+		}
+	}
+	if remote.IsRun(scope) {
+		return remoteState(scope, observations, states).adaptToRemoteRun(findings, clusters)
 	}
 	return findings, clusters
 }
@@ -76,6 +82,9 @@ func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 	}
 
 	findings := xslices.Map(d.Members, func(server *serverState) checks.Finding {
+		if remote.IsRun(d.scope) {
+			return d.judgeReachableRemotely(server)
+		}
 		return times.WarnIfSlow(d.judgeReachable(server), d, "the LDAP server")
 	})
 	tolerance, clusters := d.judgeFailureTolerance()
@@ -122,6 +131,10 @@ func (d directoryState) judgeReplication() []checks.Finding {
 
 // unknownServerList returns the finding for a check that needs to know all LDAP servers, when some may be missing.
 func unknownServerList(scope checks.Scope, check *checks.Check, basis checks.Basis, target string) checks.Finding {
+	if remote.HasTypedServers(scope) {
+		return check.CouldNotCheck(basis, target, "--servers names only one server")
+	}
+
 	isLDAPGap := func(gap platform.DiscoveryGap) bool { return gap.Source == platform.DiscoveredInLDAP }
 	if discovery := scope.Topology.Discovery; discovery != nil && slices.ContainsFunc(discovery.Gaps, isLDAPGap) {
 		finding := check.Unknown(basis, target, "the list of LDAP servers is unknown, because LDAP could not be read")
@@ -137,6 +150,9 @@ func (d directoryState) skipAsOnlyServerOfKind(
 ) checks.Finding {
 	if !d.knowsAllServers {
 		return unknownServerList(d.scope, check, d, server.Name)
+	}
+	if server.isTyped() {
+		return check.Skip(d, server.Name, "the servers that were read include only one %s", description)
 	}
 	return check.Skip(d, server.Name, "the platform has only one %s", description)
 }

@@ -44,13 +44,19 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	})
 	duplicateRID := config.findDuplicateRID()
 
+	// Typed servers may form a chain or a ring, and may have providers that were not typed.
+	if server.isTyped() {
+		missing = xslices.Filter(d.knownMasters(), func(master *serverState) bool { return !d.mayReceiveChanges(server, master) })
+		unexpected = nil
+	}
+
 	// If not all servers are known, an unexpected agreement may point to a valid master that was not probed.
 	mayHaveUnknownMaster := len(unexpected) > 0 && !d.knowsAllServers
 
 	switch {
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
-	case server.Replica && len(providers) == 0:
+	case server.Replica && len(providers) == 0 && !server.isTyped():
 		return syncAgreementsCheck.Fail(d, node, "LDAP on %s does not replicate from any master", node).
 			Want("a replication agreement with a master").
 			WithRemedy(d.startReplicationRemedy(server, masters))
@@ -74,6 +80,8 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
 		return headline.Mark(finding, "LDAP rejects all changes", "LDAP accepts changes again")
+	case server.isTyped():
+		return syncAgreementsCheck.Pass(d, node, "LDAP on %s is set to replicate from %s", node, english.List(server.providerHosts()))
 	case mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:

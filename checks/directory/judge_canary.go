@@ -16,11 +16,20 @@ type canaryResult = checks.ProbeResult[serversParams, []canaryWrite]
 // judgeCanary returns one finding for each master on which a test entry was to be written.
 func judgeCanary(scope checks.Scope, result canaryResult, isServerListComplete bool) []checks.Finding {
 	writes, _ := result.Data()
+	if len(writes) == 0 && result.Target.Ask.IsRemote && !isProbeErrorSet(result.ProbeError()) {
+		return []checks.Finding{canaryCheck.Unknown(result, directoryTarget, "none of the servers is a master, so no test entry was written")}
+	}
 	if len(writes) == 0 {
 		return []checks.Finding{canaryCheck.UnknownFromProbe(result, directoryTarget)}
 	}
 
+	hasWriter := slices.ContainsFunc(writes, func(write canaryWrite) bool { return !ldapclient.RefusesAllWrites(write.ResultCode) })
+
 	return xslices.Map(writes, func(write canaryWrite) checks.Finding {
+		if hasWriter && write.MayBeReplica && ldapclient.RefusesAllWrites(write.ResultCode) {
+			return canaryCheck.Skip(result, write.Node, "%s accepts no changes, and may be a replica", write.Node)
+		}
+
 		// judgeCanaryWrite skips the check if there is no other LDAP server to which the test entry could replicate.
 		// If such servers may exist undetected, the skipped finding is changed to unknown.
 		finding := judgeCanaryWrite(result, write)

@@ -32,6 +32,12 @@ func judgeContents(scope checks.Scope, result contentsResult, states []directory
 	switch {
 	case comparison.Differing > 0:
 		return reportDifferingEntries(scope, result, comparison, states)
+	case result.Target.Ask.IsRemote && len(result.Target.Ask.Servers) == 1:
+		return unknownServerList(scope, contentsCheck, result, directoryTarget)
+	case comparison.HasUnknownRoles:
+		return contentsCheck.CouldNotCheck(result, directoryTarget, "only cn=config shows which servers are masters")
+	case result.Target.Ask.IsRemote && len(comparison.Masters) < 2:
+		return contentsCheck.Skip(result, directoryTarget, "the comparison needs two masters of one directory")
 	case isCutShort:
 		return contentsCheck.Skip(result, directoryTarget, notCompared+"reading %s stopped after %s: %s",
 			cutShort.Name, formatEntryCount(cutShort.Scanned), cutShort.ReadError)

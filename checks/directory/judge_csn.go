@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/member"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -17,10 +18,12 @@ import (
 // holds the newest of those changes for each master.
 func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.Finding {
 	node := server.Name
-	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() {
+	separation, isSeparate := d.separationOf(node)
+	isProvenSeparate := isSeparate && remote.IsRun(d.scope)
+	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() && !isProvenSeparate {
 		return d.unknownForServer(csnCheck, server, server.Last.CSNError)
 	}
-	if separation, isSeparate := d.separationOf(node); isSeparate {
+	if isSeparate {
 		return d.reportSeparation(separation)
 	}
 	if len(server.Last.CSNs) == 0 {
@@ -46,7 +49,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 				"or replication is failing",
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name)
 		return withCSNs(finding, csns, target).
-			WithRemedy(runCanaryRemedy)
+			WithRemedy(d.canaryRemedy())
 	}
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
@@ -56,6 +59,11 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		return cluster.CausedByMembers(finding, reachableCheck, unread).Got("%s", csns.format())
 	}
 
+	if server.isTyped() {
+		return csnCheck.Pass(d, node, "%s has the latest changes that any of the servers has", node).
+			Got("%s", csns.format()).
+			WithMeasurement(lagMetric, 0)
+	}
 	if len(target) == 0 {
 		return csnCheck.Pass(d, node, "nothing has been written since the masters were given their server IDs").
 			Got("%s", multiline.Amount(multiline.Join(server.Last.CSNs)))

@@ -16,6 +16,10 @@ import (
 // entries, which OpenLDAP creates in place of missing parent entries. The counts are comparable only if the servers
 // have the same change sequence numbers, and received no change during the count.
 func (d directoryState) judgeEntryCounts() checks.Finding {
+	if slices.ContainsFunc(d.Members, (*serverState).mayBePartialCopy) {
+		return d.skipCountOfPartialCopies()
+	}
+
 	var counted, uncounted []*serverState
 	for _, server := range d.Members {
 		if server.isResponding() == cluster.Yes && server.hasReadableCSNs() && server.Last.Entries != nil {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -28,6 +29,8 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 			"master, so it does not replicate from another server")
 	case server.isResponding() != cluster.Yes:
 		return d.unknownForServer(replicationLinksCheck, server)
+	case server.polls():
+		return replicationLinksCheck.Skip(d, server.Name, "%s polls for changes (refreshOnly), so it keeps no connection open", server.Name)
 	case !server.hasMonitorData():
 		return d.unknownForServer(replicationLinksCheck, server, server.LoginError, server.Last.MonitorError)
 	}
@@ -68,6 +71,12 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 			broken = append(broken, link.Provider)
 			causes = append(causes, brokenLinkCauses(server, provider)...)
 			lostProvider = provider
+			if provider == nil && server.isTyped() {
+				// The link may lead to any of the typed servers, under another name.
+				for _, other := range d.Members {
+					causes = append(causes, reachableCheck.Ref(other.Name))
+				}
+			}
 		}
 	}
 
@@ -90,7 +99,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		finding = replicationLinksCheck.Warn(d, node,
 			"LDAP on %s is not replicating from %s yet because nothing has been written since the servers were set up",
 			node, english.List(neverStarted)).
-			WithRemedy(runCanaryRemedy)
+			WithRemedy(d.canaryRemedy())
 	case len(refreshing) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
 			"%s is still copying LDAP data from %s", node, english.List(refreshing))
@@ -173,7 +182,12 @@ func (d directoryState) isAwaitingReconnect(consumer *serverState, link replicat
 	if cmp.Or(startErr, lastErr, nextErr) != nil {
 		return false
 	}
-	return !lastAttempt.After(providerStart) && nextAttempt.Sub(consumer.Last.At).Abs() < maxReconnectDelay
+
+	now := consumer.Last.At
+	if remote.IsRun(d.scope) {
+		now = providerStart // This machine's clock may be wrong.
+	}
+	return !lastAttempt.After(providerStart) && nextAttempt.Sub(now).Abs() < maxReconnectDelay
 }
 
 // brokenLinkCauses returns the findings that could explain a broken link.

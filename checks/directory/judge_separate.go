@@ -24,6 +24,8 @@ func (d directoryState) reportSeparation(s separation) checks.Finding {
 		finding = csnCheck.Fail(d, node, "%s and %s hold separate directories, and both have user accounts", node, source)
 	case s.hasOtherDirectoryID():
 		finding = csnCheck.Fail(d, node, "%s and %s hold separate directories", node, source)
+	case !s.source().hasKnownRole():
+		finding = csnCheck.Fail(d, node, "%s has none of the changes from %s, so it cannot replace that server", node, source)
 	default:
 		finding = csnCheck.Fail(d, node, "%s has none of the changes from %s, so it cannot replace that master", node, source)
 	}
@@ -52,7 +54,7 @@ func (s *serverState) describeDirectory() checks.Text {
 
 	switch {
 	case s.directoryID() != "":
-		facts = append(facts, checks.Textf("the entryUUID %s for cn=zimbra", s.directoryID()))
+		facts = append(facts, checks.Textf("the entryUUID %s for %s", s.directoryID(), s.topDN()))
 	case len(s.Last.CSNs) > 0:
 		facts = append(facts, checks.Textf("the contextCSN %s", checks.Amount(strings.Join(s.Last.CSNs, " "))))
 	default:

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -23,6 +24,9 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 		return d.skipAsOnlyServerOfKind(serverIDCheck, server, "master, which needs no server ID")
 	case server.Config == nil:
 		return d.unknownForServer(serverIDCheck, server, server.ConfigError)
+	case slices.ContainsFunc(d.masters(), (*serverState).hasUnmatchedServerIDs):
+		const reason = "olcServerID has other host names than --servers"
+		return remoteview.NotChecked(serverIDCheck.Skip(d, node, reason), "LDAP server IDs", reason)
 	}
 
 	if !server.hasValidServerID() {

@@ -72,7 +72,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	warnPercent := databaseUsageWarnSetting.Value(d.scope)
 	var finding checks.Finding
 	switch {
-	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase():
+	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase() && server.Suffix == "":
 		finding = databaseSpaceCheck.Fail(d, node,
 			"%s on %s is full, so changes made there are not reaching the other servers", fullest.displayName(), node)
 		finding = headline.Mark(finding, "an LDAP database is full", "LDAP has free space again")

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -66,7 +67,7 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 
 	clusters := []checks.Cluster{newCluster(checkid.Directory, d.Members, readers)}
 	clusters[0].Statuses = xslices.Map(d.Members, d.statusOf)
-	if len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes) {
+	if d.knowsWriters() && (len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes)) {
 		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
 	}
 	return clusters
@@ -79,6 +80,9 @@ func (d directoryState) describeAvailability(readers cluster.PollResult[*serverS
 	respondingMasters := xslices.Filter(responding.Yes, (*serverState).isMaster)
 	facts := []checks.Text{checks.Textf("a response from %d of %d servers and %d of %d masters",
 		len(responding.Yes), len(d.Members), len(respondingMasters), len(d.masters()))}
+	if !d.knowsWriters() {
+		facts[0] = checks.Textf("a response from %d of %d servers", len(responding.Yes), len(d.Members))
+	}
 
 	var remedy checks.Remedy
 	for _, server := range responding.No {
@@ -108,11 +112,13 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	switch {
 	case !d.knowsAllServers:
 		return unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
+	case remote.IsRun(d.scope) && writers.None() == cluster.Yes && slices.ContainsFunc(writers.No, d.isCutOffFromReplication):
+		return failureToleranceCheck.Fail(d, directoryTarget, "the LDAP masters do not replicate, so none can replace another")
 	case readers.None() == cluster.Yes:
 		finding := failureToleranceCheck.Fail(d, directoryTarget, "no LDAP server is responding")
 		finding = headline.Mark(finding, "no LDAP server responds", "LDAP responds again")
 		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)
-	case writers.AtLeast(1) == cluster.No:
+	case writers.AtLeast(1) == cluster.No && d.knowsWriters():
 		finding := failureToleranceCheck.Fail(d, directoryTarget,
 			"no LDAP master is accepting changes, so the directory is read-only")
 		finding = headline.Mark(finding, "LDAP is read-only", "LDAP accepts changes again")
@@ -120,6 +126,11 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	case hasSpareReader == cluster.No && d.countUsableFromAnyNode() > 1:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"%s can use only one LDAP server, although other nodes can use more", d.Vantage)
+	case hasSpareReader == cluster.No && remote.IsRun(d.scope):
+		return failureToleranceCheck.Fail(d, directoryTarget, "only one of the %d LDAP servers is usable", len(d.Members))
+	case hasSpareReader == cluster.Yes && !d.knowsWriters():
+		return failureToleranceCheck.Pass(d, directoryTarget,
+			"LDAP can lose %d of its %d servers and still be read", len(readers.Yes)-1, len(d.Members))
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one LDAP server is usable, and losing it would stop Carbonio")
@@ -175,7 +186,7 @@ func (d directoryState) isCutOffFromReplication(server *serverState) bool {
 		return true
 	case d.isOnlyMaster(server):
 		return false
-	case !d.knowsAllServers:
+	case !d.knowsAllServers, server.isTyped():
 		// If not all servers are known, only a server with no agreement at all is known to be isolated.
 		// Any agreement may point to a valid server that was not probed.
 		return len(known.Config.Agreements) == 0
@@ -191,6 +202,9 @@ func (d directoryState) canServeReads(server *serverState) cluster.Tristate {
 	responding := server.isResponding()
 	if responding == cluster.Yes && d.isCutOffFromReplication(server) {
 		return cluster.No
+	}
+	if responding == cluster.Yes && remote.IsRun(d.scope) && len(d.Members) > 1 && !server.hasReadableCSNs() {
+		return cluster.Unknown // Nothing shows that it holds a copy of the directory.
 	}
 	return responding
 }

@@ -47,7 +47,7 @@ func (s *serverState) describeWriteRestrictions() []string {
 		}
 	}
 
-	isReadOnlyMain := func(database databaseUsage) bool { return database.ReadOnly && database.isMainDatabase() }
+	isReadOnlyMain := func(database databaseUsage) bool { return database.ReadOnly && database.Suffix == s.Suffix }
 	if s.Last != nil && slices.ContainsFunc(s.Last.Databases, isReadOnlyMain) {
 		lines = append(lines, "readOnly: TRUE in cn=monitor")
 	}

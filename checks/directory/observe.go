@@ -44,13 +44,19 @@ func observeServers(
 
 	pool := newSessionPool(ctx, host, target.Ask)
 	defer pool.closeAll()
-	pool.TLSPolicy = readTLSPolicy(host)
+	if !pool.isRemote {
+		pool.TLSPolicy = readTLSPolicy(host)
+	}
 	defer pool.limitConnecting(ctx, connectFraction)()
 
 	var probes sync.WaitGroup
 	for _, server := range pool.Members {
+		if server.isTyped() {
+			probes.Go(func() { pool.probeTypedPort(ctx, server) })
+			continue
+		}
 		probes.Go(func() { pool.probeLDAP(ctx, server) })
-		probes.Go(func() { pool.probeLDAPS(server) })
+		probes.Go(func() { pool.probeLDAPS(server, ldapsPort) })
 	}
 	probes.Wait()
 
@@ -59,6 +65,7 @@ func observeServers(
 			server.Descriptors = readDescriptorUsage(ctx, host, server.ldapServer)
 		}
 	}
+	pool.assignTypedRoles()
 	pool.countAccountsUnlessOneDirectory(ctx)
 	pool.rereadUntilConverged(ctx)
 
@@ -75,6 +82,7 @@ type sessionPool struct {
 	host checks.Host
 	// localNode is the name of the probing node, whose server has a socket.
 	localNode string
+	isRemote  bool
 	roots     *x509.CertPool
 	// deployedCertificates holds the probing node's own certificates, in DER form.
 	deployedCertificates [][]byte
@@ -91,12 +99,17 @@ func newSessionPool(sessionCtx context.Context, host checks.Host, params servers
 	pool := &sessionPool{
 		host:       host,
 		localNode:  params.LocalNode,
+		isRemote:   params.IsRemote,
 		loadLogin:  sync.OnceValues(func() (ldapclient.Login, error) { return loadCredentials(host, params) }),
 		sessionCtx: sessionCtx,
 		connectCtx: sessionCtx,
 	}
-	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
-	pool.deployedCertificates = ldapclient.DeployedCertificates(host)
+	if params.IsRemote {
+		pool.roots = peer.SystemRoots()
+	} else {
+		pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
+		pool.deployedCertificates = ldapclient.DeployedCertificates(host)
+	}
 	pool.Members = newServerStates(params.Servers)
 	return pool
 }
@@ -148,13 +161,20 @@ func (p *sessionPool) connect(server *serverState) bool {
 	}
 
 	p.logIn(server)
+	if server.isTyped() {
+		server.findSuffix()
+		server.readConfig()
+	}
+	if p.isRemote {
+		server.readReplicationState()
+	}
 	return true
 }
 
 // connectToPort opens the server's session on port 389, and reports whether that succeeded.
 // It encrypts the session if the server offers StartTLS.
 func (p *sessionPool) connectToPort(network checks.Network, server *serverState) bool {
-	session := p.dial(network, server, ldapPort, &server.LDAP)
+	session := p.dial(network, server, server.port(), &server.LDAP)
 	if session == nil {
 		return false
 	}
@@ -166,7 +186,7 @@ func (p *sessionPool) connectToPort(network checks.Network, server *serverState)
 		if !ldapclient.IsRefusal(err) {
 			server.LDAP.setConnectionResult(session.ClassifyConnectionError(err))
 			session.Close()
-			return false
+			return p.isRemote && errors.Is(err, ldapclient.ErrHandshake) && p.connectWithoutTLS(server)
 		}
 	}
 
@@ -198,6 +218,9 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	meter.Responded(2) // The StartTLS request, and the handshake of TLS 1.3.
 
 	p.logIn(server)
+	if server.isTyped() {
+		server.findSuffix()
+	}
 	server.readReplicationState()
 	server.readConfig()
 	server.readGlueEntries()
@@ -210,7 +233,7 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 // bindAnonymously sends the cheapest request over a new connection, as HAProxy's health check does.
 // A refusal is a response too.
 func (s ldapServer) bindAnonymously(ctx context.Context, network checks.Network) error {
-	conn, err := network.Dial(ctx, "tcp", netip.AddrPortFrom(s.Address, ldapPort).String())
+	conn, err := network.Dial(ctx, "tcp", netip.AddrPortFrom(s.Address, s.port()).String())
 	if err != nil {
 		return err
 	}
@@ -225,10 +248,10 @@ func (s ldapServer) bindAnonymously(ctx context.Context, network checks.Network)
 	return nil
 }
 
-// probeLDAPS records whether the server completes a TLS handshake on port 636.
-func (p *sessionPool) probeLDAPS(server *serverState) {
+// probeLDAPS records whether the server completes a TLS handshake on the port.
+func (p *sessionPool) probeLDAPS(server *serverState, port uint16) {
 	defer recoverIntoProbeError(&server.LDAPS.ProbeError)
-	session := p.dial(p.host.Network, server, ldapsPort, &server.LDAPS)
+	session := p.dial(p.host.Network, server, port, &server.LDAPS)
 	if session == nil {
 		return
 	}
@@ -278,7 +301,7 @@ func (s directorySnapshot) hasConverged() bool {
 
 	var entryCounts []int64
 	for _, server := range xslices.Filter(s.Members, (*serverState).hasReadableCSNs) {
-		if len(s.findGaps(server, target)) > 0 || slices.ContainsFunc(server.Last.Links, mayStillComeUp) {
+		if len(s.findGaps(server, target)) > 0 || !server.polls() && slices.ContainsFunc(server.Last.Links, mayStillComeUp) {
 			return false
 		}
 		if count, isExact := server.entryCount(); isExact {

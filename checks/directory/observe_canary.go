@@ -33,6 +33,8 @@ const (
 type canaryWrite struct {
 	Node string `json:"node"`
 	DN   string `json:"dn,omitempty"`
+	// MayBeReplica is set if the server's role is unknown.
+	MayBeReplica bool `json:"may_be_replica,omitempty"`
 	// WriteError is the reason why the entry was not written.
 	WriteError checks.ProbeError `json:"error,omitzero"`
 	// ResultCode is the LDAP result code (RFC 4511, section 4.1.9) with which the master refused the entry.
@@ -42,6 +44,8 @@ type canaryWrite struct {
 	Waited time.Duration `json:"waited,omitempty"`
 	// CleanupError is the reason why the entry could not be deleted afterwards.
 	CleanupError checks.ProbeError `json:"left,omitzero"`
+	// Connections is set only on the first write of a remote run; see [remoteState].
+	Connections []*serverState `json:"connections,omitempty"`
 }
 
 // A canaryArrival records whether a test entry arrived on one of the other servers.
@@ -74,13 +78,18 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 		}
 	})
 
+	pool.assignTypedRoles()
 	masters := pool.masters()
 	writes := make([]canaryWrite, len(masters))
+	if len(writes) > 0 {
+		writes[0].Connections = pool.connectionsOfRemoteRun()
+	}
 	forEachConcurrently(masters, func(i int, master *serverState) {
 		write := &writes[i]
 		defer recoverIntoProbeError(&write.CleanupError)
 
 		write.Node = master.Name
+		write.MayBeReplica = !master.hasKnownRole()
 		write.WriteError = cmp.Or(master.connectionError(), master.LoginError)
 		if !isProbeErrorSet(write.WriteError) {
 			write.testReplication(ctx, master, pool.Members)
@@ -104,7 +113,7 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 
 	others := xslices.Filter(servers, func(server *serverState) bool { return server != master })
 	name := canaryNamePrefix + strings.ToLower(rand.Text())
-	w.DN = "cn=" + name + "," + canaryParentDN
+	w.DN = "cn=" + name + "," + master.topDN()
 	defer w.deleteEntry(master, others)
 
 	err := master.session.AddEntry(w.DN, name, "written by carbonio-check to test replication; it may be deleted")
@@ -143,7 +152,7 @@ func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, d
 	}
 
 	start := time.Now()
-	initialCSN := readLastCSN(server.session, masterID)
+	initialCSN := readLastCSN(server, masterID)
 	for {
 		exists, err := server.session.EntryExists(dn)
 		if err != nil {
@@ -156,7 +165,7 @@ func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, d
 		}
 
 		if !xtime.Sleep(ctx, canaryPollInterval) {
-			a.ReceivedOthers = initialCSN != "" && readLastCSN(server.session, masterID) > initialCSN
+			a.ReceivedOthers = initialCSN != "" && readLastCSN(server, masterID) > initialCSN
 			return
 		}
 	}
@@ -194,8 +203,8 @@ func readWriterServerID(s *ldapclient.Session, dn string) string {
 }
 
 // readLastCSN returns the last CSN with the given server ID that this server has, or "" if there is none.
-func readLastCSN(s *ldapclient.Session, serverID string) string {
-	csns, _ := readCSNs(s)
+func readLastCSN(server *serverState, serverID string) string {
+	csns, _ := readCSNs(server.session, server.Suffix)
 	for _, csn := range csns {
 		if serverID != "" && csnServerID(csn) == serverID {
 			return csn

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -47,6 +48,8 @@ type contentsParams struct {
 
 // contentsComparison is the result of comparing the masters' entries. It holds counts, and nothing about any entry.
 type contentsComparison struct {
+	// HasUnknownRoles is set if some typed servers were left out because they may be replicas.
+	HasUnknownRoles bool `json:"has_unknown_roles,omitempty"`
 	// Compared counts the entries that were compared, and Recent those that were changed too recently.
 	Compared int `json:"compared"`
 	Recent   int `json:"recent,omitempty"`
@@ -61,6 +64,8 @@ type contentsComparison struct {
 	Unsettled bool `json:"unsettled,omitempty"`
 
 	Masters []masterContents `json:"masters"`
+	// Connections is set only in a remote run; see [remoteState].
+	Connections []*serverState `json:"connections,omitempty"`
 }
 
 // masterContents is the part of a comparison that concerns one master.
@@ -102,9 +107,11 @@ type differingEntry struct {
 }
 
 // contentsTargets returns a single target with all masters, if there are several and the local node is one of them.
+// A remote run has that target too.
 func contentsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[contentsParams], error) {
 	masters := xslices.Filter(listLDAPServers(scope.Topology), ldapServer.isMaster)
-	if len(masters) < 2 || !isInstalledLocally(scope, platform.ComponentDirectory) {
+	isRemote := remote.IsRun(scope)
+	if len(masters) < 2 && !remote.HasTypedServers(scope) || !isRemote && !isInstalledLocally(scope, platform.ComponentDirectory) {
 		return nil, nil
 	}
 
@@ -112,7 +119,8 @@ func contentsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[content
 		serversParams: serversParams{
 			Servers:       masters,
 			Login:         loginSetting.Value(scope),
-			HasLocalLogin: true,
+			HasLocalLogin: !isRemote,
+			IsRemote:      isRemote,
 			LocalNode:     scope.Self().Node,
 		},
 		MinAge: time.Duration(minEntryAgeSetting.Value(scope)),
@@ -126,7 +134,7 @@ func observeContents(
 ) (contentsComparison, error) {
 	pool := newSessionPool(ctx, host, target.Ask.serversParams)
 	defer pool.closeAll()
-	if _, err := pool.loadLogin(); err != nil {
+	if _, err := pool.loadLogin(); err != nil && !pool.isRemote {
 		return contentsComparison{}, err
 	}
 
@@ -151,7 +159,8 @@ func observeContents(
 		}
 	})
 
-	if _, failed := comparer.findMaster(masterContents.hasLoginError); !failed {
+	comparer.Connections = pool.connectionsOfRemoteRun()
+	if _, failed := comparer.findMaster(masterContents.hasLoginError); !failed && comparer.keepKnownMasters() {
 		comparer.compare(ctx, time.Now().Add(-target.Ask.MinAge))
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -190,7 +199,7 @@ func (c *contentsComparer) compare(ctx context.Context, cutoff time.Time) {
 
 	scans := make([][]entryVersion, len(c.masters))
 	scanned := c.readEachMaster(scanCtx, func(i int, session *ldapclient.Session) (err error) {
-		scans[i], err = scanEntries(session)
+		scans[i], err = scanEntries(session, c.masters[i].Suffix)
 		c.Masters[i].Scanned = len(scans[i])
 		return err
 	})
@@ -296,7 +305,7 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 	}
 	addReading := func(i int, session *ldapclient.Session) error {
 		reading := &replicationReading{}
-		reading.CSNs, reading.CSNError = readCSNs(session)
+		reading.CSNs, reading.CSNError = readCSNs(session, c.masters[i].Suffix)
 		c.masters[i].First = cmp.Or(c.masters[i].First, reading)
 		c.masters[i].Last = reading
 		return session.ConnectionErr
@@ -318,7 +327,7 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 func (c *contentsComparer) confirmDifferences(ctx context.Context, entries []differingEntry) bool {
 	current := make([]map[entryUUID]namedEntry, len(c.masters))
 	ok := c.readEachMaster(ctx, func(i int, session *ldapclient.Session) (err error) {
-		current[i], err = readEntries(session, entries)
+		current[i], err = readEntries(session, c.masters[i].Suffix, entries)
 		return err
 	})
 
@@ -384,8 +393,8 @@ type scanError string
 func (e scanError) Error() string { return string(e) }
 
 // scanEntries returns the versions of all entries, sorted by UUID. After an error it returns those read so far.
-func scanEntries(s *ldapclient.Session) ([]entryVersion, error) {
-	query := ldapclient.Subtree("", "(entryUUID=*)", "entryUUID", "entryCSN")
+func scanEntries(s *ldapclient.Session, suffix string) ([]entryVersion, error) {
+	query := ldapclient.Subtree(suffix, "(entryUUID=*)", "entryUUID", "entryCSN")
 
 	var versions []entryVersion
 	for page, err := range s.SearchPages(query, scanPageSize) {
@@ -445,12 +454,12 @@ type namedEntry struct {
 }
 
 // readEntries returns the server's current versions of the entries. An entry that the server is missing is left out.
-func readEntries(s *ldapclient.Session, entries []differingEntry) (map[entryUUID]namedEntry, error) {
+func readEntries(s *ldapclient.Session, suffix string, entries []differingEntry) (map[entryUUID]namedEntry, error) {
 	terms := xslices.Map(entries, func(entry differingEntry) string { return "(entryUUID=" + entry.uuid.String() + ")" })
 	filter := "(|" + strings.Join(terms, "") + ")"
 
 	s.RenewSizeLimit()
-	found, err := s.Search(ldapclient.Subtree("", filter, "entryUUID", "entryCSN"))
+	found, err := s.Search(ldapclient.Subtree(suffix, filter, "entryUUID", "entryCSN"))
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package directory
 // This file reads the evidence that tells two directories apart, and shows which of them is in use.
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -20,10 +21,13 @@ type accountCount struct {
 	IsCut bool `json:"is_cut,omitempty"`
 }
 
-// readDirectoryID returns the entryUUID of cn=zimbra, or "" if it cannot be read. The installer creates that entry once,
+// topDN returns the DN of an entry that every copy of the directory has.
+func (s *serverState) topDN() string { return cmp.Or(s.Suffix, "cn=zimbra") }
+
+// readDirectoryID returns the entryUUID of topDN, or "" if it cannot be read. The installer creates that entry once,
 // and replication, exports and imports all keep its entryUUID.
-func readDirectoryID(s *ldapclient.Session) string {
-	entries, _ := s.Read(ldapclient.EntryAt("cn=zimbra", "entryUUID"))
+func readDirectoryID(s *ldapclient.Session, topDN string) string {
+	entries, _ := s.Read(ldapclient.EntryAt(topDN, "entryUUID"))
 	if len(entries) == 0 {
 		return ""
 	}
@@ -45,7 +49,7 @@ func (p *sessionPool) countAccountsUnlessOneDirectory(ctx context.Context) {
 	countCtx, cancel := checks.WithTimeFraction(ctx, 0.3)
 	defer cancel()
 	forEachConcurrently(p.Members, func(_ int, server *serverState) {
-		if server.directoryID() == "" {
+		if server.directoryID() == "" || server.User == "" || server.Suffix != "" {
 			return
 		}
 		defer recoverIntoProbeError(&server.LDAP.ProbeError)

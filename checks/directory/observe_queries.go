@@ -25,22 +25,22 @@ func (s *serverState) readReplicationState() {
 	session := s.session
 	reading := &replicationReading{At: time.Now().UTC()}
 
-	reading.CSNs, reading.CSNError = readCSNs(session)
+	reading.CSNs, reading.CSNError = readCSNs(session, s.Suffix)
 	if session.ConnectionErr != nil && s.First == nil {
 		s.LDAP.setConnectionResult(session.ClassifyConnectionError(session.ConnectionErr))
 	}
 
-	if s.User != "" {
-		reading.DirectoryID = readDirectoryID(session)
+	if s.User != "" || s.isTyped() {
+		reading.DirectoryID = readDirectoryID(session, s.topDN())
 	}
 
-	reading.readMonitor(session)
+	reading.readMonitor(session, s.Suffix)
 	if reading.Entries != nil {
-		reading.subtractCanaryEntries(session)
+		reading.subtractCanaryEntries(session, s.topDN())
 
 		// Read the change sequence numbers (CSNs) again. If they differ from the first read, changes arrived while the
 		// entries were counted, and the count is unreliable.
-		csnsAfterCount, _ := readCSNs(session)
+		csnsAfterCount, _ := readCSNs(session, s.Suffix)
 		reading.Busy = !slices.Equal(csnsAfterCount, reading.CSNs)
 	}
 
@@ -53,8 +53,8 @@ func (s *serverState) readReplicationState() {
 
 // readCSNs returns the values of contextCSN. Carbonio's suffix is empty, so they are in the root DSE.
 // The attribute is operational, so the server returns it only if it is requested by name.
-func readCSNs(s *ldapclient.Session) ([]string, checks.ProbeError) {
-	entries, probeErr := s.Read(ldapclient.EntryAt("", "contextCSN"))
+func readCSNs(s *ldapclient.Session, suffix string) ([]string, checks.ProbeError) {
+	entries, probeErr := s.Read(ldapclient.EntryAt(suffix, "contextCSN"))
 	if len(entries) == 0 {
 		return nil, probeErr
 	}
@@ -63,7 +63,7 @@ func readCSNs(s *ldapclient.Session) ([]string, checks.ProbeError) {
 
 // readMonitor reads the replication links, the entry count and the database sizes from cn=monitor. The search starts
 // below cn=Monitor, because Carbonio lets its administrators read that entry's children but not the entry itself.
-func (r *replicationReading) readMonitor(session *ldapclient.Session) {
+func (r *replicationReading) readMonitor(session *ldapclient.Session, suffix string) {
 	entries, probeErr := session.Read(ldapclient.Subtree("cn=Databases,cn=Monitor",
 		"(|(objectClass=olmSyncReplInstance)(olmMDBEntries=*))",
 		"olmSRProviderURIList", "olmSRConnection", "olmSRSyncPhase",
@@ -78,7 +78,7 @@ func (r *replicationReading) readMonitor(session *ldapclient.Session) {
 
 		suffixes := entry.GetAttributeValues("namingContexts")
 		count, err := strconv.ParseInt(entry.GetAttributeValue("olmMDBEntries"), 10, 64)
-		if err == nil && slices.Contains(suffixes, "") {
+		if err == nil && slices.Contains(suffixes, suffix) {
 			r.Entries = &count
 		}
 
@@ -125,8 +125,8 @@ func parsePageCount(entry *ldapclient.Entry, attribute string) int64 {
 // subtractCanaryEntries subtracts the test entries that the option --canary wrote from the server's entry count. A test
 // entry can stay behind on a server that catches up from two masters at once, because the server may receive the
 // deletion before the addition. The server's count then differs from the others', although no data was lost.
-func (r *replicationReading) subtractCanaryEntries(session *ldapclient.Session) {
-	canaries, _ := session.Read(ldapclient.Children(canaryParentDN, "(cn="+canaryNamePrefix+"*)", "cn"))
+func (r *replicationReading) subtractCanaryEntries(session *ldapclient.Session, parentDN string) {
+	canaries, _ := session.Read(ldapclient.Children(parentDN, "(cn="+canaryNamePrefix+"*)", "cn"))
 
 	r.Canaries = truncateValueList(xslices.Map(canaries, func(entry *ldapclient.Entry) string { return entry.DN }))
 	*r.Entries -= int64(len(canaries))
@@ -153,14 +153,14 @@ func (s *serverState) readGlueEntries() {
 		return
 	}
 
-	query := ldapclient.Subtree("", "(|(entryDN=)(objectClass=glue))", "entryDN", "contextCSN")
+	query := ldapclient.Subtree(s.Suffix, "(|(entryDN=)(objectClass=glue))", "entryDN", "contextCSN")
 	query.IncludesGlue = true
 	entries, err := s.session.Search(query)
 	if err != nil && !ldapclient.IsCut(err) {
 		return
 	}
 	// Only the root DN may read everything. For any other login, an empty result may mean that entries are hidden.
-	if s.User != rootDN && len(entries) == 0 {
+	if s.User != rootDN && s.Suffix == "" && len(entries) == 0 {
 		return
 	}
 
@@ -214,26 +214,35 @@ func (s *serverState) readConfig() {
 		if strings.HasPrefix(strings.ToLower(entry.DN), "olcdatabase={0}config,") {
 			continue
 		}
+		if s.isTyped() && entry.GetAttributeValue("olcSuffix") != "" && !hasSuffix(entry, s.Suffix) {
+			continue
+		}
 		for _, value := range truncateValueList(entry.GetAttributeValues("olcSyncrepl")) {
 			config.Agreements = append(config.Agreements, parseAgreement(value))
+			config.Polls = config.Polls || s.isTyped() && !strings.Contains(strings.ToLower(value), "refreshandpersist")
 		}
 		if entry.GetAttributeValue("olcMirrorMode") == "TRUE" || entry.GetAttributeValue("olcMultiProvider") == "TRUE" {
 			config.MultiMaster = true
 		}
-		config.WriteRestrictions = append(config.WriteRestrictions, parseWriteRestrictions(entry)...)
+		config.WriteRestrictions = append(config.WriteRestrictions, parseWriteRestrictions(entry, s.Suffix)...)
 	}
 	s.Config = config
+}
+
+// hasSuffix reports whether an entry of cn=config describes the database with the suffix.
+func hasSuffix(entry *ldapclient.Entry, suffix string) bool {
+	return slices.Contains(entry.GetAttributeValues("olcSuffix"), suffix)
 }
 
 // restrictableWriteOperations lists the values of olcRestrict that prevent changes to the directory.
 var restrictableWriteOperations = []string{"all", "write", "add", "delete", "modify"}
 
 // parseWriteRestrictions returns the settings in an entry of cn=config that prevent changes to Carbonio's data.
-// Such settings can be on the whole server, on the frontend, or on the database with the empty suffix.
-func parseWriteRestrictions(entry *ldapclient.Entry) []writeRestriction {
+// Such settings can be on the whole server, on the frontend, or on the database with the suffix.
+func parseWriteRestrictions(entry *ldapclient.Entry, suffix string) []writeRestriction {
 	dn := strings.ToLower(entry.DN)
 	isServerWide := dn == "cn=config" || dn == "olcdatabase={-1}frontend,cn=config"
-	if !isServerWide && !slices.Contains(entry.GetAttributeValues("olcSuffix"), "") {
+	if !isServerWide && !hasSuffix(entry, suffix) {
 		return nil
 	}
 

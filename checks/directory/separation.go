@@ -161,7 +161,7 @@ func (d directoryState) findSeparationsByCSN() []separation {
 // findMasterNeverJoined returns a master that has replicated changes, if the given master has neither those nor a
 // server ID. Otherwise it returns nil.
 func (d directoryState) findMasterNeverJoined(server *serverState) *serverState {
-	lacksID := server.Config != nil && !server.hasValidServerID()
+	lacksID := server.Config != nil && !server.hasValidServerID() && !server.hasUnmatchedServerIDs()
 	if !lacksID || !server.hasReadableCSNs() || len(d.latestCSNs(server)) > 0 || server.isInSyncreplRefresh() {
 		return nil
 	}
@@ -201,6 +201,9 @@ func (d directoryState) canReplicateSafely(consumer, provider *serverState) bool
 func (d directoryState) findUnsharedMaster(server *serverState) *serverState {
 	if !server.isMaster() || !server.hasReadableCSNs() || len(server.Last.CSNs) == 0 || server.isInSyncreplRefresh() {
 		return nil
+	}
+	if server.Suffix != "" && server.directoryID() != "" {
+		return nil // The entryUUID has shown that it is the same directory, so the server is only behind.
 	}
 	if server.Last.At.Sub(server.First.At) < maxConvergenceWait/2 || d.hasChangesOfOtherMaster(server) {
 		return nil

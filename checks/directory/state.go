@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -65,13 +66,9 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 		}
 	}
 
-	// An observation that comes from a file may lack any field, so fill in the ones that the judges rely on.
-	for _, server := range snapshot.Members {
-		if contact := server.LDAP.Contact.State; contact == "" || contact == peer.Open && server.First == nil {
-			server.LDAP.ProbeError = cmp.Or(server.LDAP.ProbeError, nothingReadError)
-		}
-		server.First = cmp.Or(server.First, server.Last)
-		server.Last = cmp.Or(server.Last, server.First, &replicationReading{CSNError: nothingReadError})
+	snapshot.fillMissingFields()
+	if remote.IsRun(scope) {
+		snapshot.interpretForRemoteRun()
 	}
 
 	return directoryState{
@@ -82,9 +79,23 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 	}
 }
 
+// fillMissingFields sets the fields that the judges rely on, because an observation from a file may lack any.
+func (s directorySnapshot) fillMissingFields() {
+	for _, server := range s.Members {
+		if contact := server.LDAP.Contact.State; contact == "" || contact == peer.Open && server.First == nil {
+			server.LDAP.ProbeError = cmp.Or(server.LDAP.ProbeError, nothingReadError)
+		}
+		server.First = cmp.Or(server.First, server.Last)
+		server.Last = cmp.Or(server.Last, server.First, &replicationReading{CSNError: nothingReadError})
+	}
+}
+
 // knowsAllServers reports whether the topology has every LDAP server. A node that has neither an inventory nor a
 // discovery, and no other node in /etc/hosts, is taken for a single server, unless there are signs of replication.
 func knowsAllServers(scope checks.Scope, mayReplicate bool) bool {
+	if remote.HasTypedServers(scope) {
+		return len(scope.Topology.Nodes) > 1 // LDAP has no list of members, so the user's list counts.
+	}
 	return xslices.All(serverComponents, scope.Topology.KnowsAllNodesWith) || scope.IsSingleServer() && !mayReplicate
 }
 
@@ -106,9 +117,10 @@ func (s *serverState) isResponding() cluster.Tristate {
 	return cluster.FromBool(s.LDAP.Contact.State == peer.Open)
 }
 
-// hasMonitorData reports whether the probe logged in to the server and read cn=monitor.
+// hasMonitorData reports whether the probe has read cn=monitor.
 func (s *serverState) hasMonitorData() bool {
-	return s.isResponding() == cluster.Yes && s.User != "" && !isProbeErrorSet(s.Last.MonitorError)
+	isOpenToAnybody := s.isTyped() && len(s.Last.Databases) > 0
+	return s.isResponding() == cluster.Yes && (s.User != "" || isOpenToAnybody) && !isProbeErrorSet(s.Last.MonitorError)
 }
 
 // reasonForMissingData returns the server's connection error if the connection failed. Otherwise it returns the first
@@ -123,6 +135,9 @@ func (d directoryState) respondingServers() []*serverState {
 
 // isOnlyMaster reports whether the server is a master and no other master is known.
 func (d directoryState) isOnlyMaster(server *serverState) bool {
+	if server.isTyped() {
+		return server.Config != nil && len(server.Config.Agreements) == 0 && len(d.knownMasters()) == 1
+	}
 	return server.isMaster() && len(d.masters()) == 1
 }
 

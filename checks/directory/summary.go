@@ -21,11 +21,16 @@ func summarize(subject summary.Subject) string {
 
 func (d directoryState) statusOf(server *serverState) member.Status {
 	status := member.Status{Node: server.Name, Role: "replica", Presence: member.Up}
-	if server.isMaster() {
+	switch {
+	case !server.hasKnownRole():
+		status.Role = ""
+	case server.isMaster():
 		status.Role = "master"
 	}
 
 	switch {
+	case server.isVouchedFor:
+		return status
 	case server.isResponding() != cluster.Yes:
 		status.Presence = summary.PresenceAfter(server.LDAP.Contact)
 		return status
@@ -35,7 +40,8 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 		status.Detail = "not writable"
 	}
 
-	if len(d.Members) > 1 {
+	// The changes of unrelated directories have no distance.
+	if len(d.Members) > 1 && (!server.isTyped() || len(d.separations) == 0) {
 		status.Lag = d.lagOf(server)
 	}
 	return status

@@ -1,11 +1,13 @@
 package directory
 
 import (
+	"cmp"
 	"net/netip"
 	"net/url"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -18,6 +20,8 @@ type serversParams struct {
 	HasLocalLogin bool `json:"installed,omitempty"`
 	// LocalNode is the name of the probing node.
 	LocalNode string `json:"-"`
+	// IsRemote is set in a remote run, in which the probe reads none of Carbonio's files.
+	IsRemote bool `json:"is_remote,omitempty"`
 }
 
 // An ldapServer identifies one of the platform's LDAP servers.
@@ -27,6 +31,8 @@ type ldapServer struct {
 	Replica bool       `json:"replica,omitempty"`
 	// Unconfirmed is set if the server must get no password; see [platform.Node.MayReceiveLogins].
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Port is the port of --servers, and zero in any other run.
+	Port uint16 `json:"port,omitempty"`
 }
 
 func newLDAPServer(node platform.Node) ldapServer {
@@ -35,6 +41,7 @@ func newLDAPServer(node platform.Node) ldapServer {
 		Address:     node.Address,
 		Replica:     !node.Has(platform.ComponentDirectory),
 		Unconfirmed: !node.MayReceiveLogins(),
+		Port:        uint16(node.Port),
 	}
 }
 
@@ -42,6 +49,12 @@ func newLDAPServer(node platform.Node) ldapServer {
 func (s ldapServer) Node() string { return s.Name }
 
 func (s ldapServer) isMaster() bool { return !s.Replica }
+
+// isTyped reports whether the server was named with --servers; see typed_servers.go.
+func (s ldapServer) isTyped() bool { return s.Port != 0 }
+
+// port returns the port for plain LDAP and StartTLS.
+func (s ldapServer) port() uint16 { return cmp.Or(s.Port, ldapPort) }
 
 // matchesHost reports whether the host part of an LDAP URL, which is a name or an address, refers to this server.
 func (s ldapServer) matchesHost(host string) bool {
@@ -88,6 +101,7 @@ func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversP
 		Login:         loginSetting.Value(scope),
 		HasLocalLogin: isInstalledLocally(scope, serverComponents...),
 		LocalNode:     scope.Self().Node,
+		IsRemote:      remote.IsRun(scope),
 	}
 	if len(params.Servers) == 0 {
 		return nil, nil

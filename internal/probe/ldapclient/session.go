@@ -40,6 +40,9 @@ func init() {
 // ErrTooMuchData ends a session in which the server has sent more than [MaxConnectionBytes].
 var ErrTooMuchData = fmt.Errorf("the server sent more than %d bytes", MaxConnectionBytes)
 
+// ErrHandshake is part of every error of a TLS handshake.
+var ErrHandshake = errors.New("the TLS handshake failed")
+
 // An errorRecordingConn remembers its first read error, because the LDAP library keeps at most the text of that error.
 type errorRecordingConn struct {
 	*dial.LimitedConn
@@ -205,7 +208,7 @@ func (s *Session) HandshakeTLS(serverName string, roots *x509.CertPool) (net.Con
 	}
 	conn := tls.Client(s.socket, config)
 	if err := conn.HandshakeContext(s.deadlineCtx); err != nil {
-		return nil, nil, fmt.Errorf("the TLS handshake failed: %w", err)
+		return nil, nil, fmt.Errorf("%w: %w", ErrHandshake, err)
 	}
 
 	chain := conn.ConnectionState().PeerCertificates

@@ -1,0 +1,115 @@
+package directory
+
+// This file decides which servers are up in a remote run.
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/remoteview"
+	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/probe/ldapclient"
+)
+
+// interpretForRemoteRun changes the states of the servers whose data means something else from outside the platform.
+func (s directorySnapshot) interpretForRemoteRun() {
+	for _, server := range s.Members {
+		if server.LDAP.ProbeError.Code == checks.CodeNoAddress {
+			server.LDAP = portResult{Contact: peer.Contact{State: peer.Unreachable, Words: "its name " + remoteview.DoesNotResolve}}
+		}
+
+		if server.isVouchedFor = s.vouchesFor(server); server.isVouchedFor {
+			server.LDAP.ProbeError = newProbeError("this machine cannot reach the server")
+		}
+
+		// An access rule hides an attribute without an error.
+		if server.hasReadableCSNs() && len(server.Last.CSNs) == 0 && !server.hasNeverSynced() && !server.isInSyncreplRefresh() {
+			server.Last.CSNError = newProbeError("the server returns no contextCSN")
+		}
+
+		// The suffix of the other server may be among those that were not read here.
+		hasAnotherSuffix := func(other *serverState) bool { return other.hasReadableCSNs() && other.Suffix != server.Suffix }
+		if server.HasOtherSuffixes && slices.ContainsFunc(s.Members, hasAnotherSuffix) {
+			server.Last = &replicationReading{CSNError: newProbeError("the servers hold different sets of suffixes, which is not supported")}
+			server.First = server.Last
+		}
+	}
+}
+
+// vouchesFor reports whether another server has a replication connection to a server to which this machine could not
+// connect. That proves nothing about a server that has accepted the connection, because a hung slapd keeps its old ones.
+func (s directorySnapshot) vouchesFor(server *serverState) bool {
+	contact := server.LDAP.Contact
+	if server.isResponding() != cluster.No || contact.ReachedHost() && contact.State != peer.Refused {
+		return false
+	}
+
+	isLive := func(link replicationLink) bool {
+		return link.isInPersistPhase() && s.serverAtURL(link.Provider) == server
+	}
+	return slices.ContainsFunc(s.Members, func(other *serverState) bool { return slices.ContainsFunc(other.Last.Links, isLive) })
+}
+
+// silence returns why this machine has no response from the server.
+func (s *serverState) silence() remoteview.Silence {
+	silence := remoteview.NewSilence(s.Name, int(s.port()), s.LDAP.Contact)
+	switch {
+	case !s.Address.IsValid():
+		silence.Problem = remoteview.DoesNotResolve
+	case s.isTyped() && s.LDAPS.Certificate != nil:
+		silence.Problem = fmt.Sprintf("expects TLS from the start on port %d, as LDAPS does", s.port())
+	case s.isResponding() == cluster.Unknown && !s.isVouchedFor:
+		silence.Problem = fmt.Sprintf("was not queried (%s)", s.LDAP.ProbeError)
+	}
+	return silence
+}
+
+// judgeReachableRemotely checks that a server responds. Its certificate and its response time fail nothing, because they
+// would be judged by this machine's CAs, clock and network.
+func (d directoryState) judgeReachableRemotely(server *serverState) checks.Finding {
+	node := server.Name
+	switch {
+	case server.isVouchedFor:
+		return remoteview.OutOfReach(reachableCheck, d, remote.LDAP, server.silence())
+	case server.isResponding() == cluster.Unknown:
+		return d.unknownForServer(reachableCheck, server)
+	case server.isResponding() == cluster.No:
+		return reportSilence(reachableCheck, d, server)
+	}
+
+	finding := reachableCheck.Pass(d, node, "LDAP on %s responds on port %s", node, strconv.Itoa(int(server.port())))
+	switch {
+	case server.isTyped():
+		finding = remoteview.NotChecked(finding, "LDAPS", remoteview.OnlyOnNode)
+	case server.StartTLSError == "":
+		finding = d.judgeLDAPSPort(server)
+	case len(d.tlsClientsOf(server)) > 0:
+		return d.judgeRefusedStartTLS(server)
+	}
+
+	certificate := server.LDAP.Certificate
+	if flaw := ldapclient.CertificateFault(certificate, node, d.At); flaw == peer.Expired || flaw == peer.NotYetValid {
+		finding.Notes = []string{fmt.Sprintf("by this machine's clock, the LDAP certificate on %s %s", node, certificate.DescribeFault(d.At, node))}
+	}
+	return finding
+}
+
+// reportSilence returns the failure of a server that does not respond, and for which no other server vouches.
+func reportSilence(check *checks.Check, basis checks.Basis, server *serverState) checks.Finding {
+	finding := check.Fail(basis, server.Name, "the LDAP server %s %s", server.Name, server.silence().Problem).
+		WithRemedy(silenceRemedy(server))
+	return headline.Mark(finding, "LDAP does not respond", "LDAP responds again")
+}
+
+func silenceRemedy(server *serverState) checks.Remedy {
+	if !server.Address.IsValid() {
+		return checks.Fixf("Check the spelling of %s, or give the server's IP address.", server.Name)
+	}
+	return checks.Fixf("Check whether slapd runs on %s, and read its log. If it works there, only this machine cannot reach it.", server.Name).
+		InspectOn(server.Name, "pgrep -a slapd\n%s", showLogCommand)
+}

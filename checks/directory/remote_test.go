@@ -1,0 +1,88 @@
+package directory
+
+import (
+	"crypto/tls"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/platform"
+)
+
+// newTypedPair returns a run with --servers on a machine that has Carbonio's CA and passwords, and the two servers.
+func newTypedPair(t *testing.T) (env *testPlatform, first, second *fakeServer) {
+	t.Helper()
+	env = newTestPlatform(t)
+	env.scope.Vantages = []checks.Vantage{{Node: remote.VantageName, Phase: checks.Health, IsRemote: true}}
+	env.scope.Topology.Inventory = nil
+	for i := range env.scope.Topology.Nodes {
+		node := &env.scope.Topology.Nodes[i]
+		node.Port = 3890
+		node.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnCommandLine}
+	}
+
+	first, second = env.healthyServer(t, 0, nil), env.healthyServer(t, 1, nil)
+	env.servers["10.0.0.1:3890"] = first.serveConn
+	env.servers["10.0.0.2:3890"] = second.serveConn
+	return env, first, second
+}
+
+func TestRemoteRunNeedsNeitherTLSNorLocalFiles(t *testing.T) {
+	for name, config := range map[string]*tls.Config{
+		"no TLS":              nil,
+		"failed handshake":    {},
+		"expired certificate": newTestCA(t).issue(t, time.Now().AddDate(0, -2, 0), time.Now().AddDate(0, -1, 0), "other", "other"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			env, first, second := newTypedPair(t)
+			second.tls = config
+
+			snapshot, findings := env.observeAndJudge(t, generousTimeout)
+			require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
+			require.Zero(t, first.logins)
+			require.Nil(t, snapshot.TLSPolicy)
+			require.Zero(t, snapshot.CarbonioCAFiles)
+		})
+	}
+}
+
+func TestTypedConsumerOfMasterWithoutIDFallsBehind(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
+		env, first, second := newTypedPair(t)
+		first.csns = func(int) []string { return []string{"20261122005000.000000Z#000000#000#000000"} }
+		second.csns = func(int) []string { return []string{"20261122004000.000000Z#000000#000#000000"} }
+
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings))
+	})
+}
+
+func TestHiddenCSNsPassNoComparison(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
+		env, _, second := newTypedPair(t)
+		second.csns = func(int) []string { return nil }
+
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, checks.Unknown, problemStatuses(findings)["csn "+firstMaster])
+		require.Equal(t, checks.Unknown, problemStatuses(findings)["tolerance "+directoryTarget])
+	})
+}
+
+func TestOpenLinkDoesNotVouchForHungServer(t *testing.T) {
+	server := &serverState{ldapServer: ldapServer{Address: netip.MustParseAddr("10.0.0.2")}}
+	link := replicationLink{Provider: "ldap://10.0.0.2", Connected: true, Phase: "Persist"}
+	snapshot := directorySnapshot{Members: []*serverState{{Last: &replicationReading{Links: []replicationLink{link}}}, server}}
+
+	server.LDAP.Contact.State = peer.NoResponse
+	require.True(t, snapshot.vouchesFor(server))
+
+	server.LDAP.Contact.State = peer.AcceptsButSilent
+	require.False(t, snapshot.vouchesFor(server))
+}
