@@ -99,3 +99,9 @@ func (s *memberSearch) add(node platform.Node, source platform.DiscoverySource) 
 	s.nodes = append(s.nodes, node)
 	s.result.Sources = xslices.AppendMissing(s.result.Sources, source)
 }
+
+// leadsToThisMachine reports whether a cluster on other machines lists a member under an address such as 127.0.0.1.
+func (s *memberSearch) leadsToThisMachine(listed platform.Node) bool {
+	isLocal := func(node platform.Node) bool { return isLocalOnly(node.Address) }
+	return isLocal(listed) && !slices.ContainsFunc(s.nodes, isLocal)
+}

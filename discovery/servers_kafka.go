@@ -82,9 +82,3 @@ func rejectBrokersOnOneHost(membership kafka.Membership, ids []int32) error {
 	}
 	return nil
 }
-
-// leadsToThisMachine reports whether a cluster on other machines lists a member under an address such as 127.0.0.1.
-func (s *memberSearch) leadsToThisMachine(listed platform.Node) bool {
-	isLocal := func(node platform.Node) bool { return isLocalOnly(node.Address) }
-	return isLocal(listed) && !slices.ContainsFunc(s.nodes, isLocal)
-}

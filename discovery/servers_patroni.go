@@ -76,7 +76,7 @@ func (s *memberSearch) listPatroniMembers(ctx context.Context) ([]*patroniMember
 	var members []*patroniMember
 	for i, entry := range entries {
 		member := &patroniMember{PatroniEntry: entry, api: hosts[2*i], database: hosts[2*i+1]}
-		if !member.api.Address.IsValid() && member.database.Name != "" || isLocalAddress(member.api.Address) {
+		if !member.api.Address.IsValid() && member.database.Name != "" || isLocalOnly(member.api.Address) {
 			member.api = member.database
 		}
 
@@ -86,17 +86,13 @@ func (s *memberSearch) listPatroniMembers(ctx context.Context) ([]*patroniMember
 		members = append(members, member)
 	}
 
-	// A distant server's loopback address would lead to this machine.
-	isClusterDistant := !slices.ContainsFunc(s.nodes, func(node platform.Node) bool { return isLocalAddress(node.Address) })
 	for _, member := range members {
-		if isClusterDistant && isLocalAddress(member.api.Address) {
+		if s.leadsToThisMachine(member.api) {
 			member.api.Address = netip.Addr{}
 		}
 	}
 	return members, nil
 }
-
-func isLocalAddress(address netip.Addr) bool { return address.IsLoopback() || address.IsUnspecified() }
 
 func isSameHost(a, b platform.Node) bool {
 	return a.Name != "" && a.Name == b.Name || a.Address.IsValid() && a.Address == b.Address

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -36,6 +37,11 @@ func (d describer) describeRisks(e *problemEntry) []string {
 
 	// A headline that stands in place of a promise says that redundancy is not confirmed, and why.
 	if e.headline().declarations().Marks.Obstacle() != nil {
+		return risks
+	}
+
+	// That a remote run cannot read a cluster puts nothing at risk.
+	if head := e.headline(); head.Vantage == remote.VantageName && head.Status == checks.Unknown {
 		return risks
 	}
 

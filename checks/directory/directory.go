@@ -9,7 +9,7 @@
 // A master accepts writes, and a replica only copies them. A server fetches changes from a provider according to a
 // replication agreement, over a connection called a link. Every change has a change sequence number (CSN), and a
 // server's contextCSN attribute holds the last CSN that it has from each master. csn.go compares these.
-// separation.go finds the servers that hold another directory altogether. judge_remote.go adapts the findings to a
+// separation.go finds the servers that hold another directory altogether. remote_judge.go adapts the findings to a
 // remote run, and typed_servers.go has the rules for a directory that need not be Carbonio's.
 package directory
 
@@ -233,9 +233,9 @@ var reachableCheck = &checks.Check{
 			"certificate fail, and an unknown CA warns. Otherwise only an expired certificate warns.",
 		"If localconfig.xml cannot be read, as without root, the result for a refused StartTLS or a wrong name is " +
 			"unknown.",
-		"From outside the platform, certificates and response times fail nothing. --servers sets another port than 389, and " +
+		"In a remote run, certificates and response times fail nothing. --servers can change the port, and " +
 			"leaves out LDAPS.",
-		"From outside the platform, a server that cannot be reached counts as up if cn=monitor on another shows a replication " +
+		"In a remote run, a server that cannot be reached counts as up if cn=monitor on another shows a replication " +
 			"connection to the same name or address. Such a connection can outlast a power cut until TCP notices it.",
 	},
 }

@@ -104,12 +104,8 @@ func newSessionPool(sessionCtx context.Context, host checks.Host, params servers
 		sessionCtx: sessionCtx,
 		connectCtx: sessionCtx,
 	}
-	if params.IsRemote {
-		pool.roots = peer.SystemRoots()
-	} else {
-		pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
-		pool.deployedCertificates = ldapclient.DeployedCertificates(host)
-	}
+	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
+	pool.deployedCertificates = ldapclient.DeployedCertificates(host)
 	pool.Members = newServerStates(params.Servers)
 	return pool
 }

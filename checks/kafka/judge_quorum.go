@@ -162,7 +162,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 		return quorumCheck.Unknown(c, clusterTarget,
 			"could not check whether the brokers use KRaft because %s", c.responding[0].ConfigError)
 	}
-	if c.scope.Release.Before(platform.Release25_9) || !c.followsRelease() {
+	if c.scope.Release.Before(platform.Release25_9) || remote.IgnoresRelease(c.scope) {
 		return quorumCheck.Skip(c, clusterTarget, "Kafka uses ZooKeeper instead of KRaft, which is normal before Carbonio 25.9")
 	}
 
@@ -208,7 +208,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		return finding
 	}
 
-	if c.scope.Release.Before(platform.Release25_9) {
+	if c.scope.Release.Before(platform.Release25_9) && !remote.IgnoresRelease(c.scope) {
 		finding := quorumCheck.Warn(c, clusterTarget,
 			"Kafka uses KRaft, but Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").

@@ -106,7 +106,13 @@ var brokersCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{brokerProbe, localBrokerProbe},
-	Limits:     []string{limits.SlowMembers},
+	Limits: []string{
+		limits.SlowMembers,
+		"In a remote run, a broker that has just stopped counts as up until Kafka notices, which takes some seconds. A stopped " +
+			"broker that neither votes nor holds a replica is found only if you name it.",
+		"With --servers, a typed server that has the ID of a listed broker counts as another address of that broker. To find " +
+			"a duplicate ID, name both servers.",
+	},
 }
 
 var advertisedAddressCheck = &checks.Check{

@@ -27,7 +27,7 @@ func silenceOf(broker brokerState) remoteview.Silence {
 	case len(broker.RequiredSecurity) > 0:
 		silence.Problem = broker.describeProblem()
 	case broker.Contact.State == peer.Open:
-		silence.Problem = fmt.Sprintf("on port %d %s; a controller's port does that", broker.port(), broker.describeProblem())
+		silence.Problem = fmt.Sprintf("on port %d, which may be a controller's, %s", broker.port(), broker.describeProblem())
 	default:
 		return remoteview.NewSilence(broker.Node(), broker.port(), broker.Contact)
 	}

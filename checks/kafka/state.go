@@ -313,11 +313,6 @@ func (c clusterState) isElecting() bool {
 
 func (c clusterState) doMostRespond() bool { return 2*len(c.responding) > len(c.Members) }
 
-// followsRelease reports whether Kafka must run in the mode of the scope's Carbonio release. A remote run cannot read that.
-func (c clusterState) followsRelease() bool {
-	return !remote.IsRun(c.scope) || c.scope.Self().HasKnownRelease()
-}
-
 // voterNodes returns the sorted nodes of the KRaft voters. The result is empty if the quorum is unknown.
 func (c clusterState) voterNodes() []string {
 	var ids []int32

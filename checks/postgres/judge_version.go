@@ -80,7 +80,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	// check fails for the members with the old version instead.
 	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
-	if majorDiffers && (remote.HasTypedServers(c.scope) || !isTooOldForRelease(reference, c.scope.Vantage(node).Release)) {
+	if majorDiffers && (remote.IgnoresRelease(c.scope) || !isTooOldForRelease(reference, c.scope.Vantage(node).Release)) {
 		remedy := checks.Fixf("Install the same major version of PostgreSQL on the replicas as on the leader. This command shows which directories Patroni uses.").
 			InspectOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
@@ -133,7 +133,7 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)
 
 	switch {
-	case remote.HasTypedServers(scope): // The cluster need not be Carbonio's.
+	case remote.IgnoresRelease(scope):
 	case isTooOldForRelease(version, release):
 		tool := shell.PerOS(shell.Commandf("pg_upgradecluster"), shell.Commandf("pg_upgrade"))
 		finding := versionCheck.Fail(basis, node,

@@ -277,7 +277,7 @@ var memberListAgreementCheck = &checks.Check{
 		"If a member's REST API requires a client certificate, the Patroni checks of that member are unknown. The " +
 			"API's server certificate is not verified.",
 		limits.SlowMembers,
-		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a run from outside may take " +
+		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a remote run may take " +
 			"it for a running member. Afterwards, the loss is reported only if --servers or the inventory names the member.",
 		"With --servers, a server that does not respond counts as lost unless Patroni lists its name or address.",
 		"Older Patroni versions do not report a member's own name. A replica behind a tunnel may then be mistaken for " +
@@ -348,7 +348,7 @@ var replicasCheck = &checks.Check{
 			"login to the leader.",
 		"A replica that is delayed on purpose is recognized by a login to it, or by a tag that excludes it from " +
 			"failover. A lag in bytes above the limit is reported even for such a replica.",
-		"If a run from outside cannot reach a replica or its leader, it uses the lag that Patroni lists, which is a few " +
+		"If a remote run cannot reach a replica or its leader, it uses the lag that Patroni lists, which is a few " +
 			"seconds old. That list shows a lost connection since Patroni 3.0.4, and a stalled replay since 4.1.",
 	},
 }

@@ -1,12 +1,25 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"net"
 	"net/netip"
+	"os"
+	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
+	"carbonio-check/fixtures/demo"
+	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/fakekafka"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/machine"
 )
 
 // startBrokers starts two fake Kafka clusters for a script in testdata/remote. $KAFKA is a healthy single broker, and
@@ -44,4 +57,35 @@ func serveEach(listener net.Listener, serve func(net.Conn)) {
 			serve(conn)
 		}()
 	}
+}
+
+// Even as root on a member, --servers runs no command there. Judging its data later gives the same findings.
+func TestServersOnAMember(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Cleanup(func() { newLocalHost = machine.Local })
+
+	bubble.Run(t, func(t *testing.T) {
+		host := demotest.Start(t, demo.Options{Installed: true}).Host("svc1.example.com")
+		host.Run = func(_ context.Context, name string, _ ...string) (string, error) {
+			t.Errorf("the run has started %s", name)
+			return "", errors.ErrUnsupported
+		}
+		host.Zextras = host.Run
+		newLocalHost = func(string, time.Duration) (checks.Host, error) { return host, nil }
+
+		for _, cluster := range remote.Clusters {
+			args := []string{cluster.Command, "--servers", "svc1.example.com,svc2.example.com"}
+			screen, err := runForOutput(t, append(args, "--fail-on", "warn")...)
+			require.NoError(t, err, screen)
+			assert.Contains(t, screen, "CLUSTER")
+			t.Log(screen)
+
+			observed, err := runForOutput(t, append([]string{"observe"}, args...)...)
+			require.NoError(t, err)
+			require.NoError(t, os.WriteFile("observed.json", []byte(observed), 0o600))
+			judged, err := runForOutput(t, "judge", "observed.json")
+			require.NoError(t, err, judged)
+			assert.Equal(t, screen, judged)
+		}
+	})
 }

@@ -129,7 +129,7 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 	case obstacle != nil && (visibility.IsReported(*obstacle) || visibility.IsIgnored(fault.RefOf(obstacle), obstacle.Vantage)):
 		return failover.Withdraw(finding, fault.RefOf(obstacle))
 	case obstacle != nil:
-		return warnOfObstacle(finding, obstacle)
+		return warnOfObstacle(scope, finding, obstacle)
 	case isPathWarning && visibility.IsIgnored(pathFault, finding.Vantage):
 		return failover.Withdraw(finding, pathFault)
 	case isPathWarning:
@@ -141,9 +141,12 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 }
 
 // warnOfObstacle returns a warning in place of a promise, for an obstacle that no other finding of the run reports.
-func warnOfObstacle(promise checks.Finding, obstacle *checks.Finding) checks.Finding {
+func warnOfObstacle(scope checks.Scope, promise checks.Finding, obstacle *checks.Finding) checks.Finding {
 	remedy := checks.Fixf("Find out why redundancy is not confirmed, and fix that before you stop any node.").
 		InspectOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID)
+	if scope.Self().IsRemote {
+		remedy = checks.Fixf("Repeat this command with the check %s, and fix that before you stop any node.", obstacle.Check.ID)
+	}
 	return failover.WarnOf(fault.RefOf(obstacle), promise, checks.Inferred(promise.Vantage), obstacle.Message).WithRemedy(remedy)
 }
 

@@ -45,9 +45,14 @@ func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, sile
 	return finding
 }
 
-// NoAnswer returns the cause to pass to [Unreadable] if no member has answered.
+// NoAnswer returns the cause to pass to [Unreadable] if no member has answered. There must be at least one silence.
 func NoAnswer(check *checks.Check, basis checks.Basis, of remote.Cluster, silences []Silence) checks.Finding {
-	return check.Unknown(basis, GroupTarget, "no server responds to this machine, so the state of %s is unknown", cluster.DisplayName(of.Subject)).
+	finding := check.Unknown(basis, GroupTarget, "the state of %s is unknown, because %s", cluster.DisplayName(of.Subject), silences[0])
+	if len(silences) > 1 {
+		finding.Message = checks.Textf("%s, and no other server responds", finding.Message)
+	}
+
+	return finding.
 		Got("%s", strings.Join(xslices.Map(silences, Silence.String), "; ")).
 		Want("a response from %s, which is usually on port %d", of.PortName, of.DefaultPort).
 		WithRemedy(checks.Fixf("Check the names and the port, which --servers HOST:PORT can change. If they are right, either " +

@@ -77,15 +77,15 @@ func ExampleFor(subject string) string {
 	return ""
 }
 
-// Port returns the port on which the cluster's members are queried, in any run.
+// Port returns the port of --servers, or else the default.
 func (c Cluster) Port(scope checks.Scope) int {
-	if nodes := scope.Topology.Nodes; len(nodes) > 0 {
-		return c.PortOn(nodes[0])
+	if i := slices.IndexFunc(scope.Topology.Nodes, IsTyped); i >= 0 {
+		return c.PortOn(scope.Topology.Nodes[i])
 	}
 	return c.DefaultPort
 }
 
-// PortOn is like [Cluster.Port] for a caller that has only a node.
+// PortOn returns the port on which a member is queried, in any run.
 func (c Cluster) PortOn(node platform.Node) int { return cmp.Or(node.Port, c.DefaultPort) }
 
 // Address returns the address and port at which a member is queried, or "" if its address is unknown.
@@ -97,6 +97,12 @@ func IsRun(scope checks.Scope) bool { return scope.Self().IsRemote }
 // HasTypedServers reports whether the run has --servers. The cluster then need not follow Carbonio's conventions.
 func HasTypedServers(scope checks.Scope) bool {
 	return slices.ContainsFunc(scope.Topology.Nodes, IsTyped)
+}
+
+// IgnoresRelease reports whether no Carbonio release prescribes the cluster's versions. A remote run cannot read the
+// release, so it needs both an inventory and --release for that.
+func IgnoresRelease(scope checks.Scope) bool {
+	return IsRun(scope) && (HasTypedServers(scope) || !scope.Self().HasKnownRelease())
 }
 
 // IsTyped reports whether the user has named the node with --servers.
