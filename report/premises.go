@@ -134,6 +134,11 @@ func describeOmissions(omissions []preinstall.Omission) string {
 		namesByReason[omission.Reason] = xslices.AppendMissing(namesByReason[omission.Reason], omission.Name)
 	}
 
+	// Names without a reason come last, or the next reason would seem to be theirs.
+	if i := slices.Index(reasons, ""); i >= 0 {
+		reasons = append(slices.Delete(reasons, i, i+1), "")
+	}
+
 	return strings.Join(xslices.Map(reasons, func(reason string) string {
 		return withReason(listWithAnd(namesByReason[reason], len(omissions)), reason)
 	}), ", ")

@@ -200,7 +200,7 @@ var passwordsProbe = &checks.Probe[passwordParams, passwordData]{
 const clientToolsNote = "# Run the ldap commands on an LDAP server. Other nodes may lack them.\n"
 
 // nodeSetup names the checks of a node's own files and programs, which a remote run leaves out.
-const nodeSetup = "Carbonio's LDAP setup"
+const nodeSetup = "local LDAP setup"
 
 var serversProbeList = []checks.AnyProbe{serversProbe}
 

@@ -60,7 +60,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 	}
 
 	if server.isTyped() {
-		return csnCheck.Pass(d, node, "%s has the latest changes that any of the servers has", node).
+		return csnCheck.Pass(d, node, "%s has the latest changes of all servers that were read", node).
 			Got("%s", csns.format()).
 			WithMeasurement(lagMetric, 0)
 	}

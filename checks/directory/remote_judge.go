@@ -23,7 +23,7 @@ var loginTopics = map[*checks.Check]string{
 	databaseSpaceCheck:    "LDAP data",
 	entryCountCheck:       "LDAP data",
 	contentsCheck:         "LDAP data",
-	replicationLinksCheck: "replication links",
+	replicationLinksCheck: "LDAP links",
 }
 
 // A remoteRun is the state of the servers as this machine has seen it.
@@ -142,7 +142,7 @@ func (r remoteRun) skipIfOutOfView(finding checks.Finding) checks.Finding {
 	isDenied := finding.ErrorCode == checks.CodePermissionDenied
 	switch {
 	case needsLogin && !r.hasLogin():
-		return skip(topic, "set logins.directory with -c")
+		return skip(topic, "no logins.directory")
 	case len(r.responding())+len(r.vouchedFor()) < len(r.Members) && !isDenied, r.isLoneTypedServer(), len(r.unreadable()) > 0,
 		finding.ErrorCode == checks.CodeTimeout, slices.ContainsFunc(r.responding(), (*serverState).hasFailedQuery):
 		return finding

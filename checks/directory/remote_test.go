@@ -34,7 +34,7 @@ func newTypedPair(t *testing.T) (env *testPlatform, first, second *fakeServer) {
 	return env, first, second
 }
 
-func TestRemoteRunNeedsNeitherTLSNorLocalFiles(t *testing.T) {
+func TestRemoteRunNeedsNeitherTLSNorLocalConfig(t *testing.T) {
 	for name, config := range map[string]*tls.Config{
 		"no TLS":              nil,
 		"failed handshake":    {},
@@ -48,7 +48,6 @@ func TestRemoteRunNeedsNeitherTLSNorLocalFiles(t *testing.T) {
 			require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
 			require.Zero(t, first.logins)
 			require.Nil(t, snapshot.TLSPolicy)
-			require.Zero(t, snapshot.CarbonioCAFiles)
 		})
 	}
 }

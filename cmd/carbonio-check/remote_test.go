@@ -78,7 +78,7 @@ func TestServersOnAMember(t *testing.T) {
 			screen, err := runForOutput(t, append(args, "--fail-on", "warn")...)
 			require.NoError(t, err, screen)
 			assert.Contains(t, screen, "CLUSTER")
-			t.Log(screen)
+			assert.NotContains(t, screen, "see -v", "what is not checked must fit below the verdict")
 
 			observed, err := runForOutput(t, append([]string{"observe"}, args...)...)
 			require.NoError(t, err)
