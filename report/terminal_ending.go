@@ -181,7 +181,10 @@ func (p *terminalPage) drawRemoteExamples() {
 		p.WriteParagraph(2, 4, plainSpan("Or name the servers, which works from any machine:"))
 	}
 	for _, example := range examples {
-		p.WriteLine(4, commandSpan(example))
+		// A narrow terminal must be able to break the example, which nobody pastes unchanged.
+		span := commandSpan(example)
+		span.Whole = false
+		p.WriteParagraph(4, 6, span)
 	}
 }
 

@@ -75,8 +75,9 @@ func TestRemoteRunFindsFaults(t *testing.T) {
 		"on pg3 needs a restart":     func(_ *remoteCluster, l []listedMember) { l[2].PendingRestart = true },
 		"pg3 is missing":             func(r *remoteCluster, l []listedMember) { r[1].Cluster.Members = l[:2] },
 		"cluster has no leader":      func(r *remoteCluster, l []listedMember) { r[1].Cluster.Members = l[1:] },
-		"no server responds":         func(r *remoteCluster, _ []listedMember) { r[1] = r[0] },
+		"no other server responds":   func(r *remoteCluster, _ []listedMember) { r[1] = r[0] },
 		"API requires a login":       func(r *remoteCluster, _ []listedMember) { r[1] = classifyUnusableResponse(httpStatusError(401)) },
+		"the same member name":       func(r *remoteCluster, _ []listedMember) { r[1].Status.Patroni.Name, r[2] = "pg2", r[1] },
 		"different Patroni clusters": func(r *remoteCluster, _ []listedMember) { r[2].Status = &memberStatus{SystemID: "78"} },
 	}
 

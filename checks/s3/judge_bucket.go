@@ -165,18 +165,18 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		return b.judgeRejectedCredentials(first)
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
-		remedy := fixSetting(config,
-			"Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.",
-			"Set --region to %s, and use the same region in Carbonio's bucket settings.", first.Region)
+		remedy := byOrigin(config,
+			checks.Fixf("Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.", first.Region),
+			checks.Fixf("Set --region to %s, and use the same region in Carbonio's bucket settings.", first.Region))
 		return regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
 			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, byOrigin(config, "no region configured", "no --region"))).
 			Want("%s", first.Region).
 			WithRemedy(remedy)
 	case first.Code == codeNoSuchBucket:
-		remedy := fixSetting(config,
-			"List the existing buckets, then correct the bucket name in the configuration or create the bucket.",
-			"Correct --bucket to the name of an existing bucket, or create the bucket.").
+		remedy := byOrigin(config,
+			checks.Fixf("List the existing buckets, then correct the bucket name in the configuration or create the bucket."),
+			checks.Fixf("Correct --bucket to the name of an existing bucket, or create the bucket.")).
 			Inspect("%s s3 ls", b.awsCommand())
 		finding := bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
@@ -197,9 +197,9 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
-	remedy := fixSetting(config,
-		"Store valid keys in the files or environment variables that the settings access_key and secret_key refer to. Then test the keys.",
-		"Give valid keys with --access-key-file and --secret-key-file, or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+	remedy := byOrigin(config,
+		checks.Fixf("Store valid keys in the files or environment variables that the settings access_key and secret_key refer to. Then test the keys."),
+		checks.Fixf("Give valid keys with --access-key-file and --secret-key-file, or in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."))
 	if reason == accountBlockedReason || reason == "" {
 		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account. Then test the keys.")
 	}

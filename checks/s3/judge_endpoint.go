@@ -66,9 +66,9 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := fixSetting(e.Target.Ask,
-				"In the configuration, set \"endpoint\" to the address and port of the S3 API. Do not use the address of a management console or a web server.",
-				"Set --endpoint to the address and port of the S3 API. Do not use the address of a management console or a web server.").
+			remedy := byOrigin(e.Target.Ask,
+				checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do not use the address of a management console or a web server."),
+				checks.Fixf("Set --endpoint to the address and port of the S3 API. Do not use the address of a management console or a web server.")).
 				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
 			message := byOrigin(e.Target.Ask,
 				checks.Textf("the configured object storage endpoint %s is not an S3 API", target),
@@ -89,9 +89,9 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		finding := endpointCheck.Warn(e, target, "the S3 endpoint %s uses plain HTTP, so mail crosses the network unencrypted", target).
 			Got("http").
 			Want("https").
-			WithRemedy(fixSetting(e.Target.Ask,
-				"Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS.",
-				"Enable TLS on the object storage, then change --endpoint to HTTPS."))
+			WithRemedy(byOrigin(e.Target.Ask,
+				checks.Fixf("Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS."),
+				checks.Fixf("Enable TLS on the object storage, then change --endpoint to HTTPS.")))
 		return headline.Mark(finding, "S3 traffic is not encrypted", "S3 traffic is now encrypted")
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
@@ -108,14 +108,14 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
-		return finding.WithRemedy(fixSetting(e.Target.Ask,
-			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.",
-			"Add --path-style, unless the bucket should have a separate hostname under %s. If that does not help, correct --endpoint.", configured))
+		return finding.WithRemedy(byOrigin(e.Target.Ask,
+			checks.Fixf("Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured),
+			checks.Fixf("Add --path-style, unless the bucket should have a separate hostname under %s. If that does not help, correct --endpoint.", configured)))
 	}
 	return finding.
-		WithRemedy(fixSetting(e.Target.Ask,
-			"Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.",
-			"Correct --endpoint or add its hostname to DNS, then test the lookup.").
+		WithRemedy(byOrigin(e.Target.Ask,
+			checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup."),
+			checks.Fixf("Correct --endpoint or add its hostname to DNS, then test the lookup.")).
 			InspectHere("getent ahosts %s", e.hostname()))
 }
 
@@ -207,14 +207,14 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
 		return "it uses TLS, but the endpoint is set to plain HTTP",
-			fixSetting(e.Target.Ask,
-				"Change the endpoint in the configuration to HTTPS.",
-				"Change --endpoint to HTTPS.")
+			byOrigin(e.Target.Ask,
+				checks.Fixf("Change the endpoint in the configuration to HTTPS."),
+				checks.Fixf("Change --endpoint to HTTPS."))
 	case address.OtherScheme:
 		return "it uses plain HTTP, but the endpoint is set to HTTPS",
-			fixSetting(e.Target.Ask,
-				"Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.",
-				"Enable TLS on the object storage, or change --endpoint to HTTP.")
+			byOrigin(e.Target.Ask,
+				checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP."),
+				checks.Fixf("Enable TLS on the object storage, or change --endpoint to HTTP."))
 	case address.Status >= 500 && !address.Throttled:
 		remedy = checks.Fixf("Read the error response, then check the object storage and any proxy in front of it.").
 			InspectHere("curl -sS %s/", e.Target.Ask.Endpoint)
@@ -223,9 +223,9 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
 	case contact.State == peer.Refused:
-		remedy = fixSetting(e.Target.Ask,
-			"Start the object storage and its proxy, or correct the endpoint's port in the configuration.",
-			"Start the object storage and its proxy, or correct the port in --endpoint.")
+		remedy = byOrigin(e.Target.Ask,
+			checks.Fixf("Start the object storage and its proxy, or correct the endpoint's port in the configuration."),
+			checks.Fixf("Start the object storage and its proxy, or correct the port in --endpoint."))
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
 		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test the connection.").
@@ -250,9 +250,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		problem += ", only for " + cmp.Or(english.List(cert.Names), cert.Subject)
 		remedy = checks.Fixf("Use a hostname from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
-			remedy = fixSetting(e.Target.Ask,
-				"Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.",
-				"Add --path-style, because the certificate covers the endpoint but not the bucket's hostname.")
+			remedy = byOrigin(e.Target.Ask,
+				checks.Fixf("Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname."),
+				checks.Fixf("Add --path-style, because the certificate covers the endpoint but not the bucket's hostname."))
 		}
 
 	case peer.UntrustedCA:
@@ -260,9 +260,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		if e.CAFileErr != "" {
 			problem += ", and " + errortext.Clause(e.CAFileErr)
 		}
-		remedy = fixSetting(e.Target.Ask,
-			"Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store.",
-			"Set --ca-file to the certificate of the issuing CA, and add the CA to Carbonio's trust store.")
+		remedy = byOrigin(e.Target.Ask,
+			checks.Fixf("Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store."),
+			checks.Fixf("Set --ca-file to the certificate of the issuing CA, and add the CA to Carbonio's trust store."))
 	}
 	return problem, remedy
 }

@@ -14,11 +14,6 @@ func byOrigin[T any](bucket platform.Bucket, forConfig, forFlags T) T {
 	return forConfig
 }
 
-// fixSetting returns the advice to change a setting of the bucket, either in the configuration or on the command line.
-func fixSetting(bucket platform.Bucket, forConfig, forFlags shell.Format, args ...any) checks.Remedy {
-	return checks.Fixf(byOrigin(bucket, forConfig, forFlags), args...)
-}
-
 // benchmarkFlags returns the flags that select the bucket for s3bench.
 func benchmarkFlags(bucket platform.Bucket) shell.Command {
 	if !bucket.IsFromFlags {

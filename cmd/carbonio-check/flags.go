@@ -90,9 +90,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 // addServersFlag adds --servers to a command that can query a cluster from any machine.
 func addServersFlag(flags *pflag.FlagSet, opts *observe.Options) {
 	flags.StringArrayVar(&opts.Servers, "servers", nil,
-		"With kafka, postgres or ldap, check the cluster of these servers from any machine. PORT is that of Kafka's "+
-			"clients (9092), Patroni's REST API (8008) or LDAP (389)")
-	help.SetPlaceholder(flags, "servers", "HOST[:PORT],…")
+		"With kafka, postgres or ldap, check the cluster of the servers in `LIST` from any machine. The list has the form "+
+			"HOST[:PORT],… with the port of Kafka's clients (9092), Patroni's REST API (8008) or LDAP (389)")
 	help.GroupFlags(flags, selectionFlagGroup)
 }
 
