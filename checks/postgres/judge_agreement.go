@@ -236,6 +236,9 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach %s, which stores the leader lock", node, c.dcsName()).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
 			CausedBy(checks.PingRef(node), fault.NoPathToConsul.On(node).Ref())
+		if sinceContact, _ := member.timeSinceDCSContact(); sinceContact <= c.lockTTL() {
+			evidence = checks.Textf("it sees no leader lock, and cannot read the member list")
+		}
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
 		failure = leaderLockCheck.Fail(member, node, "no Patroni member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))

@@ -53,6 +53,9 @@ func (c clusterState) judgeLeader() checks.Finding {
 			WithRemedy(wraparoundCheck.Remedy.OnNode(node)).
 			CausedBy(wraparoundCheck.Ref(clusterTarget))
 
+	case c.mayBeDead(leader):
+		return c.reportSilentLeader(leader)
+
 	case leader.IsFull:
 		return c.reportFullLeader(leader)
 

@@ -72,6 +72,12 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if finding.Status == checks.Fail {
 		finding = finding.CausedBy(dataDiskRef(node))
 	}
+	if c.mayBeDead(leader) {
+		finding.MayBeConsequence = true
+		finding = finding.CausedBy(leaderCheck.Ref(clusterTarget)).WithEvidence("silent", "%s", c.silenceOf(leader))
+	} else if c.mayBeDead(replica) {
+		finding = finding.WithEvidence("silent", "%s", c.silenceOf(replica))
+	}
 	if c.isLagKnown(replica, leader) {
 		finding = finding.WithMeasurement(replayLagMetric, float64(lag.unreplayed()))
 	}

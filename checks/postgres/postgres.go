@@ -277,8 +277,8 @@ var memberListAgreementCheck = &checks.Check{
 		"If a member's REST API requires a client certificate, the Patroni checks of that member are unknown. The " +
 			"API's server certificate is not verified.",
 		limits.SlowMembers,
-		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a remote run may take " +
-			"it for a running member. Afterwards, the loss is reported only if --servers or the inventory names the member.",
+		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a remote run notices " +
+			"the loss only by the stopped replication, and a lost leader only since Patroni 3.0.4. Afterwards, the loss is reported only if --servers or the inventory names the member.",
 		"With --servers, a server that does not respond counts as lost unless Patroni lists its name or address.",
 		"Older Patroni versions do not report a member's own name. A replica behind a tunnel may then be mistaken for " +
 			"another replica that cannot be reached.",

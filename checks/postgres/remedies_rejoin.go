@@ -94,6 +94,9 @@ func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 		diagnose = showJournalAndDiskRemedy(node)
 	}
 
+	if c.mayBeDead(replica) {
+		return showPatroniStatusRemedy(node)
+	}
 	if c.isFromOtherCluster(replica) {
 		return diagnose.Then(otherDatabaseAdvice)
 	}
@@ -101,8 +104,9 @@ func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 		return advice
 	}
 
+	// An entry in the member list is too little evidence for replacing data.
 	leader, hasLeader := c.soleLeader()
-	if !hasLeader {
+	if !hasLeader || leader.isOutOfReach() || replica.isOutOfReach() {
 		return diagnose
 	}
 	return diagnose.Then(checks.Fixf("If the replica cannot catch up, it needs a new copy. That works only if the leader accepts its "+

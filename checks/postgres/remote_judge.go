@@ -97,7 +97,7 @@ func (c clusterState) silenceOf(member clusterMember) remoteview.Silence {
 func (c clusterState) skipOutOfReach(member clusterMember) []checks.Finding {
 	return xslices.Map([]*checks.Check{memberListAgreementCheck, leaderLockCheck, versionCheck}, func(check *checks.Check) checks.Finding {
 		skip := remoteview.OutOfReach(check, member, remote.Patroni, c.silenceOf(member))
-		if member.Status.State != stateRunning {
+		if member.Status.State != stateRunning || c.mayBeDead(member) {
 			skip.Notes = nil // The note says that the member is up.
 		}
 		return skip
@@ -121,9 +121,24 @@ func (c clusterState) judgeSilentServer(check *checks.Check, member clusterMembe
 	}
 
 	failure = failure.Want("a member that Patroni lists").
-		WithRemedy(checks.Fixf("If this server belongs to the cluster, find out whether it is up and runs Patroni.").
-			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand))
+		WithRemedy(checks.Fixf("Check that this server belongs to the cluster.").Then(showPatroniStatusRemedy(node)))
 	return headline.Mark(failure, "Patroni does not respond", "Patroni responds again")
+}
+
+// reportSilentLeader returns the failure for a leader that may be dead; see [clusterState.mayBeDead].
+func (c clusterState) reportSilentLeader(leader clusterMember) checks.Finding {
+	node := leader.Node()
+	finding := leaderCheck.Fail(c.provenance, clusterTarget,
+		"the PostgreSQL leader %s does not respond, and no replica is streaming from it", node).
+		Got("from this machine, %s", c.silenceOf(leader)).
+		WithRemedy(showPatroniStatusRemedy(node).
+			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired. Otherwise read Patroni's log on the replicas.", c.lockTTL())))
+	return headline.Mark(finding, "the PostgreSQL leader does not respond", "the PostgreSQL leader responds again")
+}
+
+func showPatroniStatusRemedy(node string) checks.Remedy {
+	return checks.Fixf("Find out whether %s is up and runs Patroni.", node).
+		InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)
 }
 
 // judgeListedLag checks a replica that cannot be compared with its leader, because one of them is out of reach.

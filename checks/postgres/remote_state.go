@@ -123,6 +123,23 @@ func (c clusterState) listedReplicationState(replica clusterMember) string {
 	return ""
 }
 
+// mayBeDead reports whether a member is out of reach and takes no part in the replication. Patroni lists a dead member
+// as running until its entry expires.
+func (c clusterState) mayBeDead(member clusterMember) bool {
+	if !member.isOutOfReach() || member.Status.State != stateRunning {
+		return false
+	}
+	if !member.listedAs.isLeader() {
+		return c.replicationState(member) == ""
+	}
+
+	isConnected := func(m clusterMember) bool { return c.replicationState(m) != "" }
+	shouldStream := func(m clusterMember) bool {
+		return m.Node() != member.Node() && m.latestStatus().State == stateRunning && !m.hasJustStarted()
+	}
+	return c.hasMemberWith(shouldStream) && !c.hasMemberWith(isConnected)
+}
+
 func hasOnlyListedLag(replica, leader clusterMember) bool {
 	return replica.isOutOfReach() || leader.isOutOfReach()
 }

@@ -64,6 +64,35 @@ func TestRemoteRunTrustsTheMemberList(t *testing.T) {
 	}
 }
 
+// Patroni lists a dead leader until its lock expires. Its replicas are not to blame, and no data may be copied from it.
+func TestRemoteRunBlamesASilentLeaderWithoutFollowers(t *testing.T) {
+	servers := newRemoteCluster()
+	listed := servers[1].Cluster.Members
+	listed[1].State, listed[2].State = stateRunning, stateRunning
+
+	findings := servers.judge(t)
+	for _, finding := range findings {
+		switch finding.Check {
+		case leaderCheck:
+			require.Equal(t, checks.Fail, finding.Status)
+		case replicasCheck:
+			require.Contains(t, finding.Needs, leaderCheck.Ref(clusterTarget))
+		}
+	}
+	require.NotContains(t, checkstest.RenderFindings(findings), "reinit")
+}
+
+func TestRemoteRunReplacesNoDataThatItCannotSee(t *testing.T) {
+	for _, replica := range []int{1, 2} {
+		servers := newRemoteCluster()
+		servers[1].Cluster.Members[replica].State = stateRunning
+
+		rendered := checkstest.RenderFindings(servers.judge(t))
+		require.Contains(t, rendered, "is not streaming")
+		require.NotContains(t, rendered, "reinit")
+	}
+}
+
 func TestRemoteRunFindsFaults(t *testing.T) {
 	faults := map[string]func(r *remoteCluster, listed []listedMember){
 		"on pg3 is not running":      func(_ *remoteCluster, l []listedMember) { l[2].State = "stopped" },

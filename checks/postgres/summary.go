@@ -25,6 +25,8 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	connection := c.replicationState(node)
 
 	switch {
+	case c.mayBeDead(node):
+		return member.Status{Node: node.Node(), Presence: member.Silent}
 	case c.isLeader(node) == cluster.Yes:
 		status.Role = "leader"
 		return status

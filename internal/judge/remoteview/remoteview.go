@@ -41,7 +41,7 @@ func (s Silence) String() string { return s.Node + " " + s.Problem }
 // The report shows one note for the member, however many checks skip it.
 func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, silence Silence) checks.Finding {
 	finding := check.Skip(basis, silence.Node, "from this machine, %s", silence)
-	finding.Notes = []string{fmt.Sprintf("from this machine, %s, but %s lists it as up", silence, cluster.DisplayName(of.Subject))}
+	finding.Notes = []string{fmt.Sprintf("from this machine, %s, but %s lists it as up", silence, of.Program)}
 	return finding
 }
 

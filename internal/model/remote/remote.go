@@ -21,7 +21,9 @@ const VantageName = "this machine"
 type Cluster struct {
 	// Subject is the module's name, and Command is the name that examples use for it.
 	Subject, Command string
-	Component        platform.Component
+	// Program is what answers the queries.
+	Program   string
+	Component platform.Component
 	// PortName says which of the cluster's ports --servers means.
 	PortName    string
 	DefaultPort int
@@ -34,6 +36,7 @@ var (
 	Kafka = Cluster{
 		Subject:        "kafka",
 		Command:        "kafka",
+		Program:        "Kafka",
 		Component:      platform.ComponentKafka,
 		PortName:       "Kafka's PLAINTEXT listener for clients",
 		DefaultPort:    9092,
@@ -42,6 +45,7 @@ var (
 	Patroni = Cluster{
 		Subject:        "postgres",
 		Command:        "postgres",
+		Program:        "Patroni",
 		Component:      platform.ComponentDatabase,
 		PortName:       "Patroni's REST API",
 		DefaultPort:    8008,
@@ -50,6 +54,7 @@ var (
 	LDAP = Cluster{
 		Subject:        "directory",
 		Command:        "ldap",
+		Program:        "LDAP",
 		Component:      platform.ComponentDirectory,
 		PortName:       "plain LDAP or StartTLS",
 		DefaultPort:    389,
@@ -75,6 +80,14 @@ func ExampleFor(subject string) string {
 		}
 	}
 	return ""
+}
+
+// Members returns the cluster's nodes.
+func (c Cluster) Members(topology platform.Topology) []platform.Node {
+	if c.Component == platform.ComponentDirectory {
+		return topology.NodesWith(c.Component, platform.ComponentDirectoryReplica)
+	}
+	return topology.NodesWith(c.Component)
 }
 
 // Port returns the port of --servers, or else the default.
