@@ -122,6 +122,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 	page.Table("Subjects, to run only some of the checks", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
 	page.Table("Common flags", []help.Row{
 		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
+		{Name: "--servers HOST,…", Text: "Check kafka, postgres or ldap from any machine"},
 		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
 		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
 		{Name: "--brief, -v", Text: "Show only the summary, or more details"},

@@ -9,10 +9,13 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"strings"
+	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/discovery"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -27,7 +30,7 @@ func (o Options) validateServers() error {
 	case o.HasInventory():
 		return errors.New("--servers cannot be used with -i, because both name the servers")
 	case !o.allowsRemoteRun():
-		return errors.New("--servers checks a running cluster and nothing on this machine, so leave out --as, --root and --phase")
+		return errors.New("--servers checks a running cluster and nothing on this machine, so leave out --as, --root, --phase and upgrade")
 	case o.NoDiscovery:
 		return errors.New("--servers cannot be used with --no-discovery, because a cluster is judged with all of its members")
 	}
@@ -78,8 +81,52 @@ func (b scopeBuilder) buildOutsideInventory(ctx context.Context, inventory *plat
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 
-	lookup := func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
-	return b.remoteScope(inventory.Topology().ResolveAddresses(platform.AddressesByHostName(b.readHostsFile()), lookup))
+	topology := b.resolveRemoteNodes(ctx, inventory.Topology())
+	for _, cluster := range remote.Clusters {
+		isAboutCluster := func(name string) bool { return checkid.SubjectOf(name) == cluster.Subject }
+		if !slices.ContainsFunc(b.selection.RequestedNames(), isAboutCluster) {
+			continue
+		}
+		if err := rejectSharedAddress(cluster.Members(topology)); err != nil {
+			return checks.Scope{}, err
+		}
+	}
+	return b.remoteScope(topology)
+}
+
+// resolveRemoteNodes returns the topology with the nodes' addresses. Unlike on a node, a name may lead to a loopback
+// address, as at the end of a tunnel.
+func (b scopeBuilder) resolveRemoteNodes(ctx context.Context, topology platform.Topology) platform.Topology {
+	var mutex sync.Mutex
+	loopbackByName := map[string]netip.Addr{}
+
+	topology = topology.ResolveAddresses(platform.AddressesByHostName(b.readHostsFile()), func(name string) ([]netip.Addr, error) {
+		addresses, err := b.host.Network.Lookup(ctx, name)
+		if loopbacks := xslices.Filter(addresses, netip.Addr.IsLoopback); len(loopbacks) > 0 {
+			mutex.Lock()
+			defer mutex.Unlock()
+			loopbackByName[name] = slices.MinFunc(loopbacks, netip.Addr.Compare)
+		}
+		return addresses, err
+	})
+
+	for node := range xslices.Pointers(topology.Nodes) {
+		node.Address = cmp.Or(node.Address, loopbackByName[node.Name])
+	}
+	return topology
+}
+
+// rejectSharedAddress returns an error if two members have one address. A server that is compared with itself would seem
+// to have a perfect replica.
+func rejectSharedAddress(members []platform.Node) error {
+	nameByAddress := map[netip.Addr]string{}
+	for _, node := range members {
+		if other, isTaken := nameByAddress[node.Address]; isTaken && node.Address.IsValid() {
+			return fmt.Errorf("%s and %s both have the address %s on this machine; %w", other, node.Name, node.Address, remote.ErrSharedHost)
+		}
+		nameByAddress[node.Address] = node.Name
+	}
+	return nil
 }
 
 func (b scopeBuilder) remoteScope(topology platform.Topology) (checks.Scope, error) {
@@ -101,7 +148,12 @@ func (b scopeBuilder) remoteScope(topology platform.Topology) (checks.Scope, err
 	return checks.Scope{Topology: topology, Release: vantage.Release, Vantages: []checks.Vantage{vantage}}, nil
 }
 
-// removeLogins deletes the logins from the settings of a default configuration, which may describe another platform.
-func removeLogins(settings checks.Settings) {
-	maps.DeleteFunc(settings, func(key string, _ any) bool { return strings.HasPrefix(key, "logins.") })
+// removeLogins deletes the logins of a default configuration, which may describe another platform.
+func removeLogins(scope *checks.Scope) {
+	count := len(scope.Settings)
+	maps.DeleteFunc(scope.Settings, func(key string, _ any) bool { return strings.HasPrefix(key, "logins.") })
+
+	if len(scope.Settings) < count {
+		scope.Notes = append(scope.Notes, "the configured logins are not used, because a remote run takes them only from a file named with -c")
+	}
 }

@@ -17,14 +17,18 @@ import (
 	"carbonio-check/machine"
 )
 
-// buildScopeOn returns the scope of a run on a machine with the given hostname, no files and no network.
+// buildScopeOn returns the scope of a run on a machine with the given hostname and no files. Only the names of two
+// tunnels resolve there.
 func buildScopeOn(t *testing.T, hostname string, opts Options, names ...string) (checks.Scope, error) {
 	t.Helper()
 	env := newTestEnv(t)
 	env.NewHost = func(string, time.Duration) (checks.Host, error) {
 		host, err := machine.FilesOnlyHost(t.TempDir())
 		host.Files = checkstest.FakeFiles(map[string]string{"etc/hostname": hostname})
-		host.Network = checkstest.FakeNetwork{LookupFunc: func(context.Context, string) ([]netip.Addr, error) {
+		host.Network = checkstest.FakeNetwork{LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
+			if name == "tunnel1.example.com" || name == "tunnel2.example.com" {
+				return []netip.Addr{netip.MustParseAddr("127.0.0.2")}, nil
+			}
 			return nil, errors.New("no such host")
 		}}
 		return host, err
@@ -64,6 +68,18 @@ func TestOnlyClustersRunOutsideTheInventory(t *testing.T) {
 	require.ErrorContains(t, err, "no such node")
 }
 
+func TestRemoteRunReachesAnInventoryThroughTunnels(t *testing.T) {
+	inventory := saveFile(t, "[kafka]\ntunnel1.example.com\n[masterDirectoryServers]\ntunnel1.example.com\ntunnel2.example.com\n")
+	opts := Options{InventoryPaths: []string{inventory}}
+
+	scope, err := buildScopeOn(t, "runner", opts, "kafka")
+	require.NoError(t, err)
+	assert.Equal(t, "127.0.0.2", scope.Node("tunnel1.example.com").Address.String())
+
+	_, err = buildScopeOn(t, "runner", opts, "kafka", "ldap")
+	require.ErrorContains(t, err, "tunnel1.example.com and tunnel2.example.com both have the address 127.0.0.2")
+}
+
 func TestRemoteRunTakesLoginsOnlyFromANamedFile(t *testing.T) {
 	path := saveFile(t, "policy: {kafka_free: 5}\nlogins: {directory: {user: cn=config, password: {env: PASSWORD}}}\n")
 
@@ -73,6 +89,7 @@ func TestRemoteRunTakesLoginsOnlyFromANamedFile(t *testing.T) {
 
 		_, hasLogin := scope.Settings["logins.directory"]
 		assert.Equal(t, isNamed, hasLogin)
+		assert.Equal(t, isNamed, len(scope.Notes) == 0, "a note names the logins that are left out")
 		assert.Contains(t, scope.Settings, "policy.kafka_free")
 	}
 }

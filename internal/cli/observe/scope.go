@@ -78,7 +78,7 @@ func BuildScope(
 
 	loaded.ApplyTo(&scope)
 	if remote.IsRun(scope) && !opts.NamesConfig {
-		removeLogins(scope.Settings)
+		removeLogins(&scope)
 	}
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
