@@ -84,7 +84,7 @@ func (c comparison) recordFinding(update *problemUpdate, from state) event {
 	switch difference := update.change.Kind; {
 	case isThirdOnset:
 		return eventThirdOnset
-	case difference == report.ChangeNew, hasShrunk, doesMoreHarm:
+	case difference == report.ChangeNew, hasShrunk, doesMoreHarm, from == stateEndTold && current.News.MayHarm:
 		return eventWorse
 	case difference == report.ChangeModified && !c.isOnlyReworded(stored, *update.current), isMilder:
 		return eventChanged

@@ -144,10 +144,10 @@ func (c comparison) showOutlivingProblems() {
 func (c comparison) closeEndedIncidents() {
 	hasEnded, goesOn := map[string]bool{}, map[string]bool{}
 	for _, update := range c.updates {
-		isEnd := update.isShown() && !update.problem.isOpen() && update.problem.News.Harm != news.Harmless
+		isEnd := update.isShown() && !update.problem.isOpen() && update.problem.News.IsUrgent()
 		for _, entry := range update.entries() {
 			hasEnded[entry] = hasEnded[entry] || isEnd
-			goesOn[entry] = goesOn[entry] || update.current != nil && update.current.News.Harm != news.Harmless
+			goesOn[entry] = goesOn[entry] || update.current != nil && update.current.News.IsUrgent()
 		}
 	}
 

@@ -3,7 +3,6 @@ package history
 import (
 	"slices"
 
-	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -50,9 +49,9 @@ func (u *problemUpdate) isUndecided() bool {
 	return u.problem.isOpen() && u.current == nil && u.event != eventInapplicable
 }
 
-// isHarmful reports whether the problem harms users or stops a cluster, or did so when the reader was last told.
+// isHarmful reports whether the problem may harm users or stops a cluster, or did so when the reader was last told.
 func (u *problemUpdate) isHarmful() bool {
-	if u.stored.isActive() && u.stored.News.Harm != news.Harmless {
+	if u.stored.isActive() && u.stored.News.IsUrgent() {
 		return true
 	}
 	if u.current == nil {
@@ -61,7 +60,7 @@ func (u *problemUpdate) isHarmful() bool {
 
 	// Only a full run can see that users get another certificate, so its word stands while the problem is the same.
 	isKnownAsHarmless := u.current.News.MayBeBehindBalancer && u.stored.isOpen() && u.stored.Fingerprint == u.current.Fingerprint
-	return u.current.News.Harm != news.Harmless && !isKnownAsHarmless
+	return u.current.News.IsUrgent() && !isKnownAsHarmless
 }
 
 func (u *problemUpdate) isSecondary() bool {

@@ -84,5 +84,6 @@ func (p *Problem) enter(next state) {
 
 	if next == stateEndTold {
 		p.News.Harm, p.News.Services, p.News.Explains = news.Harmless, nil, nil
+		p.News.MayHarm = false
 	}
 }

@@ -39,6 +39,8 @@ type describer struct {
 	automator automator
 	// entryNumbers maps a finding to the number of its entry. It is nil for a text in which entries have no numbers.
 	entryNumbers map[string]int
+	// quotedCauses holds the findings whose entries the text shows beside their outage, which then need not name them.
+	quotedCauses map[string]bool
 	// verdictCounts is the overview's field of that name.
 	verdictCounts map[Ref]int
 }

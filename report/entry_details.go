@@ -170,6 +170,7 @@ func (e *problemEntry) otherCausesOf(line *entryLine) []string {
 // otherCausesSuffix returns a suffix such as " (also caused by problem 2)", or "" if there are no causes. It uses their
 // checks and targets unless all of them have a numbered entry.
 func (d describer) otherCausesSuffix(causes []string, maxNames int) string {
+	causes = xslices.Filter(causes, func(cause string) bool { return !d.quotedCauses[cause] })
 	if len(causes) == 0 {
 		return ""
 	}

@@ -20,6 +20,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 	byKey := map[string]news.Facts{}
 	for _, listed := range r.overview().incidents {
 		harm, services := r.harmOf(listed)
+		mayHarm := harm == news.Harmless && mayAffectService(listed)
 		isHeadAsSerious := listed.Head.Status == listed.Status || harm != news.Harmless
 
 		for _, member := range listed.All() {
@@ -30,6 +31,8 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 				Nodes:          xslices.SortedUnique(result.nodesAtFault(nodes)),
 				Harm:           harm,
 				Services:       services,
+				MayHarm:        mayHarm,
+				Cluster:        r.clusterOutageOf(member, nodes),
 				IsSecondary:    isHeadAsSerious && !member.IsPeerOfHead() && member.Relation != incident.Cause,
 				IsOfUnit:       len(result.units) > 0,
 				IsEvent:        marks.Has(mark.Event) && member.Status == listed.Status && harm == news.Harmless,
@@ -47,7 +50,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 			}
 
 			// Only a single node shares its state with runs of a few checks, and a platform's list could be very long.
-			if member.Relation == "" && facts.HarmsUsers() && len(r.Run.Vantages) == 1 {
+			if member.Relation == "" && (facts.HarmsUsers() || mayHarm) && len(r.Run.Vantages) == 1 {
 				facts.Explains = r.foldedProblemKeys(listed)
 			}
 			byKey[result.Key()] = facts
@@ -81,6 +84,11 @@ func (r Report) harmOf(listed incident.Incident) (news.Harm, []userservice.Servi
 		services = append(services, affected.Name)
 	}
 	return harm, services
+}
+
+func mayAffectService(listed incident.Incident) bool {
+	isInDoubt := func(service incident.Service) bool { return service.State == userservice.NotSeen }
+	return listed.Status == checks.Fail && slices.ContainsFunc(listed.Services, isInDoubt)
 }
 
 // resultsOf returns the problems and the blocked findings of an incident.
@@ -123,6 +131,9 @@ func (r Report) formerNewsFacts(problem Known) news.Facts {
 		facts = r.inferNewsFacts(problem)
 	}
 
+	if facts.Cluster == nil && r.isClusterOutage(problem.Result) {
+		facts.Cluster = &news.ClusterOutage{}
+	}
 	if facts.Spares == nil && problem.FingerprintVersion != fingerprintVersion {
 		facts.Spares = problem.lostSpares()
 	}

@@ -55,34 +55,64 @@ func listIncidentNews(report Report, changes []Change) []news.Item {
 		}
 	}
 
+	return append(listOpenNews(report, open), listPastNews(report, xslices.Map(pastEntries, func(entry string) []Change { return past[entry] }))...)
+}
+
+// listOpenNews returns an item for each incident that has any of the changes, which are listed by key. The item of a stopped
+// cluster includes all its causes.
+func listOpenNews(report Report, open map[string]Change) []news.Item {
 	page := newTerminalPage(report, terminal.Terminal{Width: terminal.DefaultWidth})
 	page.hidesErrorLines = true
 	page.entryNumbers = nil
+	page.quotedCauses = map[string]bool{}
 	results, incidents := report.Findings, report.overview().incidents
 	changeOf := func(member incident.Member) Change { return open[results[member.Finding].Key()] }
 
-	var items []news.Item
-	for _, part := range incident.Select(incidents, func(member incident.Member) bool { return changeOf(member).Kind != noChange }) {
-		entry := newPartialEntry(part, incidents[part.Number-1].Head, results)
-		item := newItem(xslices.Map(part.All(), changeOf))
-		item.Status = part.Status
-		item.Details = page.describeOpenEntry(entry)
-		item.Fix = page.describeFix(entry)
-		items = append(items, item)
+	parts := incident.Select(incidents, func(member incident.Member) bool { return changeOf(member).Kind != noChange })
+
+	otherCauses := map[int][]incident.Incident{}
+	for _, part := range parts {
+		otherCauses[part.Number] = report.listOtherCauses(incidents[part.Number-1], incidents)
+		for _, cause := range otherCauses[part.Number] {
+			page.quotedCauses[Ref(cause.Head.Ref).String()] = true
+		}
 	}
 
+	var items []news.Item
+	for _, part := range parts {
+		whole := incidents[part.Number-1]
+		if page.quotedCauses[Ref(whole.Head.Ref).String()] && len(otherCauses[part.Number]) == 0 {
+			continue
+		}
+
+		entries := []*problemEntry{newPartialEntry(part, whole.Head, results)}
+		for _, cause := range otherCauses[part.Number] {
+			entries = append(entries, newEntry(cause, results))
+		}
+
+		item := report.withClusterOutage(newItem(xslices.Map(part.All(), changeOf)), whole, otherCauses[part.Number])
+		item.Status = part.Status
+		item.Details = strings.Join(xslices.Map(entries, page.describeOpenEntry), "\n\n")
+		item.Fix = strings.Join(xslices.Map(entries, page.describeFix), "\n")
+		items = append(items, item)
+	}
+	return items
+}
+
+// listPastNews returns an item for the changes of each earlier entry.
+func listPastNews(report Report, entries [][]Change) []news.Item {
 	outcomes := newCheckSummaryIndex(report)
 	passMessages := map[string]string{}
 	anyPass := map[checkAndNodeKey]*Result{}
-	for result := range xslices.Pointers(results) {
+	for result := range xslices.Pointers(report.Findings) {
 		if result.Status == checks.Pass {
 			passMessages[result.Key()] = result.Message
 			anyPass[result.checkAndNodeKey()] = result
 		}
 	}
 
-	for _, entry := range pastEntries {
-		changes := past[entry]
+	var items []news.Item
+	for _, changes := range entries {
 		if head := slices.IndexFunc(changes, Change.WasHead); head > 0 {
 			changes[0], changes[head] = changes[head], changes[0]
 		}
@@ -94,7 +124,7 @@ func listIncidentNews(report Report, changes []Change) []news.Item {
 			item.Kind, item.Headline.Repair = news.Repaired, anyPass[key].newsHeadline().Repair
 		}
 		item.Details = describePastEntry(changes, passMessages[changes[0].Key()])
-		items = append(items, item)
+		items = append(items, report.withEndOfClusterOutage(item, changes))
 	}
 	return items
 }

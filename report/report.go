@@ -159,6 +159,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	markSelfReportedProblems(report.Findings)
 	markPromisesOfOtherNodes(report.Findings)
 	markBorrowedObstacles(report.Findings, judgement.Findings, judgement.Clusters)
+	markPromisesOfFailedClusters(report.Findings, judgement.Clusters)
 	report.Services = newServiceResults(judgement.Services, report.Findings)
 
 	if judgement.Incidents.IsBoundTo(judgement.Findings) {

@@ -76,7 +76,8 @@ type Result struct {
 	// ownMessage is the message that a consequence had originally. It is set only for a check of a cluster's failure
 	// tolerance.
 	ownMessage string
-	// showsNoRisk is set for a promise that is missing although the fault does not concern its cluster.
+	// showsNoRisk is set for a promise that is missing although the fault does not concern its cluster, or because
+	// that has failed already.
 	showsNoRisk bool
 	// messageForm is a problem's message without the values that were formatted into it.
 	// See [checks.Text.WithoutValues].
@@ -97,8 +98,8 @@ type Result struct {
 	hasOmission bool
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
 	sawNothing bool
-	// endsProblem and showsNoOutage hold the traits [mark.EndsProblem] and [mark.ShowsNoOutage].
-	endsProblem, showsNoOutage bool
+	// These hold the traits [mark.EndsProblem], [mark.ShowsNoOutage] and [mark.HidesFailure].
+	endsProblem, showsNoOutage, hidesFailure bool
 	// successes is [mark.Set.Successes].
 	successes mark.Attempts
 	// declared is the finding of a problem or a consequence, without its evidence. Read it through the method
@@ -218,6 +219,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
+	result.hidesFailure = finding.Marks.Has(mark.HidesFailure)
 	result.successes = finding.Marks.Successes()
 	result.setSources(finding)
 	result.setRootCause(finding)

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
@@ -84,6 +85,26 @@ func markPromisesOfOtherNodes(results []Result) {
 
 	for i := range results {
 		results[i].showsNoRisk = results[i].OwnStatus == checks.Unknown && isPromised[results[i].ref()]
+	}
+}
+
+// markPromisesOfFailedClusters marks the promises of the clusters that have stopped or are split, and of those that rest on one
+// that has. Whether they would survive a failure no longer matters.
+func markPromisesOfFailedClusters(results []Result, clusters []checks.Cluster) {
+	hasFailed := map[string]bool{}
+	for result := range xslices.Pointers(results) {
+		if result.isStoppedOrSplit() {
+			hasFailed[result.Subject()] = true
+		}
+	}
+	for _, c := range clusters {
+		if c.Check != nil && slices.ContainsFunc(c.Rests, func(service string) bool { return hasFailed[service] }) {
+			hasFailed[checkid.SubjectOf(c.Check.ID)] = true
+		}
+	}
+
+	for result := range xslices.Pointers(results) {
+		result.showsNoRisk = result.showsNoRisk || hasFailed[result.Subject()]
 	}
 }
 

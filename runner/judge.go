@@ -37,7 +37,7 @@ type Judgement struct {
 // apply, reports a check without findings as unknown, withdraws promises of redundancy that a failure refutes, applies
 // waivers, attributes findings to root causes, concludes whether mail and webmail work, and ranks the incidents.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
-	run.Asked = run.Asked.withConsulted(suite)
+	run.Asked = run.Asked.withLeaderCheck().withConsulted(suite)
 	c := newFindingCollector(suite, run)
 	identities, facts := c.identifyNodes()
 	if adoptStages(suite, &run, facts) {

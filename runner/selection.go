@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -41,6 +42,15 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 // withConsulted returns the selection with the checks that its checks consult. Observation files do not store them.
 func (s Selection) withConsulted(suite checks.Suite) Selection {
 	s.consulted = judged.ConsultedBy(suite.Modules(), s.Has)
+	return s
+}
+
+// withLeaderCheck completes a run of "outages". Releases up to 0.7.0 observed Consul's leader on every node, but selected its
+// check only on the servers.
+func (s Selection) withLeaderCheck() Selection {
+	if outages.IsSelectedBy(s.requested) {
+		s.implied = append(slices.Clip(s.implied), outages.LeaderCheck)
+	}
 	return s
 }
 

@@ -64,13 +64,16 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 		finding.MayBeConsequence = true
 
 		// nginx tries the next handler only if it gets no connection (ngx_zm_lookup.c).
-		if slices.ContainsFunc(faulty, func(handler lookupHandler) bool { return handler.State == peer.Open }) {
+		if slices.ContainsFunc(faulty, lookupHandler.returnsError) {
 			finding = finding.Shows(userservice.MailClients.MayBeAffectedBy("a route lookup returns an error"))
 		}
 	}
 
 	for _, handler := range faulty {
 		finding = finding.CausedBy(handler.causes(scope)...)
+		if mailstore := handler.mailstore(scope); mailstore != "" && handler.returnsError() {
+			finding = fault.FailsRequests.On(mailstore).Mark(finding)
+		}
 	}
 	return finding.Got("%s", english.ListUpTo(xslices.Map(faulty, lookupHandler.describeFault), maxListed)).
 		Want("Auth-Status OK from each address in zm_lookup_handlers").
@@ -79,6 +82,18 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 }
 
 func (h lookupHandler) isFaulty() bool { return !h.Works && !h.RefusesOurTLS }
+
+func (h lookupHandler) returnsError() bool { return h.isFaulty() && h.State == peer.Open }
+
+// mailstore returns the node that has the handler's address, or "".
+func (h lookupHandler) mailstore(scope checks.Scope) string {
+	for _, node := range scope.Topology.NodesWith(platform.ComponentMailstore) {
+		if node.Address == h.Address.Addr() {
+			return node.Name
+		}
+	}
+	return ""
+}
 
 func (h lookupHandler) describeFault() string {
 	if h.State == peer.Open {
@@ -90,10 +105,8 @@ func (h lookupHandler) describeFault() string {
 // causes returns the handler's port on its mailstore, or on every mailstore if none is known by that address.
 func (h lookupHandler) causes(scope checks.Scope) []checks.FindingRef {
 	port := int(h.Address.Port())
-	for _, mailstore := range scope.Topology.NodesWith(platform.ComponentMailstore) {
-		if mailstore.Address == h.Address.Addr() {
-			return []checks.FindingRef{address.Port(mailstore.Name, port)}
-		}
+	if mailstore := h.mailstore(scope); mailstore != "" {
+		return []checks.FindingRef{address.Port(mailstore, port)}
 	}
 	return mailboxAddresses(scope, port)
 }

@@ -242,6 +242,9 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 		if state == userservice.Broken && problem.mayBeOutage && !j.isAboutOneMailbox(failures) {
 			problem.status = checks.Fail
 		}
+		if node := findNode(j.scope, failures.Hop).Name; failures.Route == postfixlog.RouteMailstore && node != j.mta && failures.Reply.Code != 0 {
+			problem.failingMailstore = node
+		}
 	}
 
 	if !problem.mayBeRepaired && failures.Route != postfixlog.RouteProvider {

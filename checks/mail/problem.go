@@ -37,6 +37,8 @@ type mailProblem struct {
 	mayBeRepaired bool
 	// mayBeOutage is set if nothing but the number of its failures can keep the problem from being an outage.
 	mayBeOutage bool
+	// failingMailstore is the node that gets [fault.FailsRequests], even from a warning.
+	failingMailstore string
 	// discardsMail becomes [fault.DiscardsMail], even for a warning.
 	discardsMail bool
 	// leavesMailWaiting and forbidsFlush become [mark.HasWaitingMail] and [mark.ForbidsFlush].
@@ -110,6 +112,9 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	finding.ErrorLines = problems[worst].errorLines
 	for _, problem := range problems {
 		finding.Marks.AddFailures(problem.failures)
+		if problem.failingMailstore != "" {
+			faults = append(faults, fault.FailsRequests.On(problem.failingMailstore))
+		}
 	}
 	for _, shown := range faults {
 		finding = shown.Mark(finding)

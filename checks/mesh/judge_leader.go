@@ -105,7 +105,10 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	}
 	if len(xslices.Filter(s.possibleVoters(), s.isAliveServer)) >= s.quorum() {
 		// The other servers may have a leader that only this node cannot reach.
-		finding = finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
+		return finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
+	}
+	if s.Members.succeeded() && len(s.servers) > 1 {
+		return headline.Mark(finding, "Consul has lost its quorum", "Consul has a quorum again")
 	}
 	return finding
 }

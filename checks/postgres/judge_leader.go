@@ -79,7 +79,7 @@ func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 	finding = headline.Mark(finding, "PostgreSQL is out of connections", "PostgreSQL has connections again")
 
 	// If a login was refused too, postgres.connections reports the outage.
-	if leader.sql.Refusal.Code == sqlStateTooManyConnections {
+	if leader.sql.Refusal.Code == sqlStateTooManyConnections && c.scope.IsSelected(connectionsCheck.ID) {
 		return finding
 	}
 	return finding.AsOutage()

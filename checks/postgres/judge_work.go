@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/amount"
 )
@@ -90,7 +91,10 @@ func isUsedByCarbonio(database string) bool {
 func (c clusterState) judgeServerInRecovery(result loginResult, writes writesData) checks.Finding {
 	node := result.Target.Node
 	if !c.isOnlyServer() {
-		return writesCheck.Skip(result, node, "%s is a replica, so it is read-only", node)
+		// A failover ends the outage of a leader that completed no writes.
+		skip := writesCheck.Skip(result, node, "%s is a replica, so it is read-only", node)
+		skip.Marks.Add(mark.EndsProblem)
+		return skip
 	}
 
 	if writes.ReceivesWAL {

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -49,8 +50,12 @@ func isStoppedOrSplit(finding *checks.Finding) bool {
 	return finding.Stopped || finding.Marks.Has(mark.SeveralLeaders)
 }
 
-// skipLesserClusterProblems leaves, in a run of "outages", only a stopped or split cluster, and the failures behind it.
-// It also leaves a member that is starting, if that explains a failure of another check.
+func showsHurtUsers(finding *checks.Finding) bool {
+	return slices.ContainsFunc(finding.Effects, func(effect userservice.Effect) bool { return harmOfEffect(effect) == hurtsUsers })
+}
+
+// skipLesserClusterProblems leaves, in a run of "outages", only a stopped or split cluster, a failure that hurts users, and the
+// failures behind those. It also leaves a member that is starting, if that explains a failure of another check.
 func (d *diagnosis) skipLesserClusterProblems() {
 	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
 		return
@@ -62,37 +67,50 @@ func (d *diagnosis) skipLesserClusterProblems() {
 		case finding.Status == checks.Pass, finding.Status == checks.Skip:
 		case !outages.IsClusterCheck(finding.Check.ID), !d.Selection.Has(finding.Check.ID):
 		case finding.Marks.Has(mark.InTransition) && d.explainsFailureOutsideClusters(finding):
-		case isStoppedOrSplit(finding):
+		case isStoppedOrSplit(finding), showsHurtUsers(finding):
 			urgent = append(urgent, finding)
 		default:
 			lesser = append(lesser, finding)
 		}
 	}
 
-	// The list grows while it is read, so that the causes of causes stay too.
+	// The list grows while it is read, so that the causes of causes stay too. So does a link by which another check's failure folds.
 	for i := 0; i < len(urgent); i++ {
-		isNamed := func(name checks.FindingRef) bool { return slices.Contains(urgent[i].Needs, name) }
-		isCause := func(finding *checks.Finding) bool {
-			return finding.Status == checks.Fail && slices.ContainsFunc(fault.NamesOf(finding), isNamed)
+		stays := func(finding *checks.Finding) bool {
+			isLink := mayExplain(urgent[i], finding) && d.explainsFailureOutsideClusters(finding)
+			return finding.Status == checks.Fail && (mayExplain(finding, urgent[i]) || isLink)
 		}
-		urgent = append(urgent, xslices.Filter(lesser, isCause)...)
-		lesser = slices.DeleteFunc(lesser, isCause)
+		urgent = append(urgent, xslices.Filter(lesser, stays)...)
+		lesser = slices.DeleteFunc(lesser, stays)
 	}
 
 	for _, finding := range lesser {
-		isDecided := finding.Status != checks.Unknown
-		if *finding = outages.LeaveToFullRun(*finding); isDecided {
-			finding.Marks.Add(mark.ShowsNoOutage)
-		}
+		*finding = skipLesserProblem(*finding)
 	}
+}
+
+// skipLesserProblem returns the skip for a problem, with what an alert about the end of an outage must know of it.
+func skipLesserProblem(problem checks.Finding) checks.Finding {
+	skip := outages.LeaveToFullRun(problem)
+	if problem.Status != checks.Unknown {
+		skip.Marks.Add(mark.ShowsNoOutage)
+	}
+	if problem.Status == checks.Fail {
+		skip.Marks.Add(mark.HidesFailure)
+	}
+	return skip
 }
 
 func (d *diagnosis) explainsFailureOutsideClusters(cause *checks.Finding) bool {
 	for finding := range judged.Findings(d.Outputs) {
-		isNamed := func(name checks.FindingRef) bool { return slices.Contains(finding.Needs, name) }
-		if finding.Status == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) && slices.ContainsFunc(fault.NamesOf(cause), isNamed) {
+		if finding.Status == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) && mayExplain(cause, finding) {
 			return true
 		}
 	}
 	return false
+}
+
+// mayExplain reports whether a problem names the other finding as a possible cause.
+func mayExplain(cause, problem *checks.Finding) bool {
+	return slices.ContainsFunc(fault.NamesOf(cause), func(name checks.FindingRef) bool { return slices.Contains(problem.Needs, name) })
 }

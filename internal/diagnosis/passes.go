@@ -37,11 +37,11 @@ var passes = []pass{
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.
 	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},
-	// After connections and redundancy, which refute outages and add warnings.
-	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
 	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
 	// is an outage, which no waiver can name.
 	{name: "effects", run: (*diagnosis).modelPlatform},
+	// After connections and redundancy, which refute outages and add warnings. After effects, because a silent node may hurt users.
+	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
 	// Last before collect, so that the passes above see only the causes that the judges have named.
 	{name: "bridges", run: (*diagnosis).bridgeUnselectedCauses},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.

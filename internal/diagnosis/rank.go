@@ -25,10 +25,12 @@ const (
 	harmsNeither harm = iota
 	costsRedundancy
 	hurtsUsers
+	// splitsData is worse than an outage, because each further write may be lost.
+	splitsData
 )
 
 func (h harm) String() string {
-	return [...]string{"neither hurts users nor costs redundancy", "costs redundancy", "hurts users"}[h]
+	return [...]string{"neither hurts users nor costs redundancy", "costs redundancy", "hurts users", "splits data"}[h]
 }
 
 func harmOfEffect(effect userservice.Effect) harm {
@@ -118,8 +120,8 @@ func (i *draft) countBrokenServices() int {
 	return len(xslices.Filter(i.Services, func(service incident.Service) bool { return service.State == userservice.Broken }))
 }
 
-// weighOutagesAndRedundancy raises the harm of the failures that have an outage or have cost redundancy, and of all that
-// have contributed to that.
+// weighOutagesAndRedundancy raises the harm of the failures that have split a cluster, have an outage or have cost redundancy,
+// and of all that have contributed to that.
 func (d *diagnosis) weighOutagesAndRedundancy() {
 	raise := func(to harm, findings []*graph.Vertex) {
 		for _, v := range findings {
@@ -131,6 +133,8 @@ func (d *diagnosis) weighOutagesAndRedundancy() {
 
 	for _, v := range d.graph.Vertices {
 		switch {
+		case v.Marks.Has(mark.SeveralLeaders):
+			raise(splitsData, []*graph.Vertex{v})
 		case v.Stopped:
 			raise(hurtsUsers, append(v.Contributors(), v))
 		case showsLostRedundancy(v), v.Status == checks.Fail && checkid.SubjectOf(v.Check.ID) == checkid.Replica:

@@ -39,6 +39,8 @@ const (
 	maxOpenIncidents  = 3
 )
 
+const wholePlatform = "platform"
+
 func formatNewsLine(state state, nodes, text string) string {
 	return fmt.Sprintf("%s %s: %s", state, nodes, text)
 }
@@ -126,16 +128,26 @@ func (w newsWriter) subject() string {
 		text += ", but " + harmText
 	case harm.Exceeds(lead.Harm) || harm != news.Harmless && state == stateWaived:
 		text += "; " + harmText
+	case len(lead.StillDown) > 0:
+		text += "; " + describeDownMembers(lead.StillDown)
 	case state == stateOK && failures > 0:
 		text += "; " + english.Count(failures, "problem") + english.ByCount(failures, " remains", " remain")
 	case len(w.items) > 1:
 		text += " (" + english.AndMore(len(w.items)-1) + ")"
 	}
-	return formatNewsLine(state, w.describeNodes(lead.Nodes), text)
+	return formatNewsLine(state, w.describePlace(lead), text)
 }
 
 func (w newsWriter) line(item news.Item) string {
-	return formatNewsLine(stateOf(item), w.describeNodes(item.Nodes), w.describeNews(item))
+	return formatNewsLine(stateOf(item), w.describePlace(item), w.describeNews(item))
+}
+
+// describePlace returns where something has happened. A cluster serves all nodes, whichever members it has lost.
+func (w newsWriter) describePlace(item news.Item) string {
+	if item.Cluster != nil {
+		return wholePlatform
+	}
+	return w.describeNodes(item.Nodes)
 }
 
 func stateOf(item news.Item) state {
@@ -168,6 +180,9 @@ func stateOfHarm(harm news.Harm) state {
 // describeNews returns what has happened, without the node.
 func (w newsWriter) describeNews(item news.Item) string {
 	problem, since := problemWords(item.Facts), item.Since.UTC().Format(headline.DayLayout)
+	if item.Cluster != nil && len(item.Cluster.Members) > 0 {
+		problem += " (" + shortenNodes(item.Cluster.Members) + ")"
+	}
 
 	switch {
 	case item.IsLate && item.IsEvent:
@@ -190,7 +205,7 @@ func (w newsWriter) describeNews(item news.Item) string {
 
 // describeRepair returns what is true now that a problem has ended.
 func describeRepair(result report.Report, item news.Item) string {
-	if recovery := describeRecovery(result, item); recovery != "" {
+	if recovery := describeRecovery(result, item); recovery != "" && item.Cluster == nil {
 		return recovery
 	}
 	if item.Kind == news.Gone {
@@ -255,13 +270,32 @@ func (w newsWriter) describeNodes(names []string) string {
 		if vantages := w.Report.VantageNames(); len(vantages) == 1 && !reachedNoNode(w.Report) && !isRemoteRun(w.Report) {
 			return describeNodes(vantages)
 		}
-		return "platform"
+		return wholePlatform
 	}
-	if len(names) == 1 || len(names) > maxNodesInSubject || !xslices.All(names, isValidNodeName) {
+	if len(names) == 1 {
 		return describeNodes(names)
 	}
+	return shortenNodes(names)
+}
 
+// shortenNodes returns the names without their domain, or their number if they are many.
+func shortenNodes(names []string) string {
+	if len(names) > maxNodesInSubject || !xslices.All(names, isValidNodeName) {
+		return describeNodes(names)
+	}
 	return strings.Join(xslices.Map(names, english.ShortenNodeName), ", ")
+}
+
+// describeDownMembers returns a text such as "Kafka on svc3 is still down".
+func describeDownMembers(members []news.DownMember) string {
+	names := xslices.Map(members, func(member news.DownMember) string {
+		node := shortenNodes([]string{member.Node})
+		if member.Program == "" {
+			return node
+		}
+		return member.Program + " on " + node
+	})
+	return english.ListUpTo(names, maxNodesInSubject) + english.ByCount(len(names), " is", " are") + " still down"
 }
 
 // describeOpenHarm returns the worst harm that goes on, with a text such as "webmail is still down".

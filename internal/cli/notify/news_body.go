@@ -31,6 +31,8 @@ func (w newsWriter) describeItem(item news.Item) string {
 	switch {
 	case item.IsLate:
 		remark = "The message about this could not be delivered at the time."
+	case len(item.StillDown) > 0:
+		remark = describeDownMembers(item.StillDown) + ". For the fix, run carbonio-check all."
 	case item.Kind == news.KeepsFailing:
 		remark = keepsFailingNote
 	}

@@ -110,9 +110,15 @@ func (r *resolver) resolve(finding *checks.Finding) []checks.FindingRef {
 
 // healthChecks returns Consul's verdict on the unit that owns a port. It is all that other nodes see of that unit.
 func (r *resolver) healthChecks(node string, port int) []checks.FindingRef {
-	return xslices.Map(r.unitRefs(node, port), func(unit checks.FindingRef) checks.FindingRef {
+	refs := xslices.Map(r.unitRefs(node, port), func(unit checks.FindingRef) checks.FindingRef {
 		return fault.Unhealthy.Of(checks.ParseTargetName(unit.Target()).Service, node).Ref()
 	})
+
+	// This check fails with the HAProxy through which the mailbox also reaches LDAP.
+	if r.isMailbox(node, port) && r.scope.Scenario() == checks.HA {
+		refs = append(refs, fault.Unhealthy.Of(programs.MailboxDatabaseService, node).Ref())
+	}
+	return refs
 }
 
 // connection returns what can keep a client from a port of a node.

@@ -33,6 +33,10 @@ type evidence struct {
 
 	// isProbing holds the nodes that ran probes, and hasCheckedItself those that have checked their own programs.
 	isProbing, hasCheckedItself map[string]bool
+	// hasUsedLDAP is set if a node has logged in to LDAP. Behind HAProxy, it cannot tell on which server.
+	hasUsedLDAP bool
+	// failsRequests holds the nodes with [fault.FailsRequests].
+	failsRequests map[string]bool
 	// worksThrough holds where a service was seen to work.
 	worksThrough map[serviceOnNode]bool
 	// isHealthyInConsul holds the instances of services whose health checks pass.
@@ -60,6 +64,7 @@ func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *ev
 		passed:            map[checks.FindingRef]bool{},
 		isProbing:         map[string]bool{},
 		hasCheckedItself:  map[string]bool{},
+		failsRequests:     map[string]bool{},
 		worksThrough:      map[serviceOnNode]bool{},
 		isHealthyInConsul: map[mark.Instance]bool{},
 		entrances:         map[userservice.Service][]mark.Entrance{},
@@ -90,6 +95,8 @@ func (e *evidence) addStatus(finding *checks.Finding) {
 	}
 
 	switch id {
+	case checks.DirectoryPasswordsID:
+		e.hasUsedLDAP = e.hasUsedLDAP || status == checks.Pass
 	case checks.ServicesUnitsID, checks.ServicesPortsID:
 		if status == checks.Pass || status == checks.Fail {
 			e.hasCheckedItself[finding.Vantage] = true
@@ -118,6 +125,11 @@ func (e *evidence) addEffects(finding *checks.Finding) {
 func (e *evidence) addMarks(finding *checks.Finding) {
 	for _, trait := range finding.Marks.Traits() {
 		e.traits[traitOfTarget{trait, finding.Target}] = true
+	}
+	for _, shown := range finding.Marks.Faults() {
+		if fault.Kind(shown.Kind) == fault.FailsRequests {
+			e.failsRequests[shown.Node] = true
+		}
 	}
 
 	layout := finding.Marks.Layout()

@@ -215,11 +215,16 @@ func (j jobOnNode) prove(finding *checks.Finding, severity severity, evidence st
 
 // add adds the fault to the services that the job breaks, and a doubt to those that it may affect.
 func (j jobOnNode) add(fault Fault) {
+	broken, doubted := j.breaks, j.mayAffect
+	if j.isProvenByErrors && j.model.evidence.failsRequests[j.node] {
+		broken, doubted = slices.Concat(broken, doubted), nil
+	}
+
 	fault.Node = j.node
-	for _, service := range j.breaks {
+	for _, service := range broken {
 		j.model.lane(service, j.role).addFault(fault)
 	}
-	j.addDoubt(j.mayAffect, fault.Finding, fault.Evidence)
+	j.addDoubt(doubted, fault.Finding, fault.Evidence)
 }
 
 // doubt adds a doubt to all services that need the job.

@@ -89,7 +89,7 @@ var (
 
 	// Consul's check of a database connector connects to 127.0.0.1:5432, where HAProxy listens (carbonio-files-db:
 	// carbonio-files-db.hcl). The mailbox's connector is not public, and is assumed to do the same.
-	haProxy = program{&programs.Program{ConsulServices: []string{"carbonio-mailbox-db"}}, programs.HAProxy.Name}
+	haProxy = program{&programs.Program{ConsulServices: []string{programs.MailboxDatabaseService}}, programs.HAProxy.Name}
 )
 
 // A job is something that a program does on each member of a role.
@@ -106,6 +106,8 @@ type job struct {
 	usesDisk bool
 	// breaks lists the services that fail without the job, and mayAffect those that depend on it only in some cases.
 	breaks, mayAffect services
+	// isProvenByErrors is set if the job breaks all that it may affect, once the node's mailbox fails requests too.
+	isProvenByErrors bool
 	// appliesTo is nil if every platform has the job.
 	appliesTo func(checks.Scope) bool
 }
@@ -145,8 +147,8 @@ var jobs = []job{
 	{role: mailstore, program: mailbox, ports: []int{7025}, callers: []caller{{mta, services{incoming}}}, breaks: services{incoming}},
 	{role: mailstore, program: mailbox, ports: []int{8080}, callers: []caller{{proxy, services{webmail}}}, breaks: services{webmail}},
 	{role: mailstore, program: mailbox, ports: []int{7143, 7993}, callers: []caller{{proxy, services{clients}}}, breaks: services{clients}},
-	// Only the node itself can tell whether its LDAP goes through HAProxy too; see needs.
-	{role: mailstore, program: haProxy, mayAffect: services{incoming, webmail, clients}, appliesTo: isHA},
+	// Only the node itself can tell whether its LDAP goes through HAProxy too; see needs. The others see that by its errors.
+	{role: mailstore, program: haProxy, mayAffect: services{incoming, webmail, clients}, isProvenByErrors: true, appliesTo: isHA},
 
 	// Port 7072 has the route lookup, and 7073 the logins for saslauthd.
 	{

@@ -71,6 +71,7 @@ func (m Model) Without(nodes ...string) Impact {
 		s.isGone[node] = true
 	}
 	s.gone = nodes
+	s.hasLDAP = len(nodes) == 0 && m.evidence.hasUsedLDAP
 	for _, route := range m.routes {
 		s.followRoute(route)
 	}
@@ -94,6 +95,8 @@ func (m Model) Without(nodes ...string) Impact {
 type lossSimulation struct {
 	gone   []string
 	isGone map[string]bool
+	// hasLDAP is set if one of the LDAP servers is known to be up.
+	hasLDAP bool
 	// cutOff holds the members whose route has no server left, and cutOffInOrder lists them.
 	cutOff        map[*member]cutOffMember
 	cutOffInOrder []place
@@ -172,6 +175,9 @@ func (s *lossSimulation) countUp(l *lane) int {
 		}
 		return up == 2
 	})
+	if l.role == ldap && s.hasLDAP {
+		return max(up, 1)
+	}
 	return up
 }
 

@@ -66,6 +66,8 @@ const (
 	SilentMilter Kind = "silent milter"
 	// DiscardsMail means that a rule of Postfix has dropped the latest messages of several users.
 	DiscardsMail Kind = "discards mail"
+	// FailsRequests means that the node's mailbox has just answered deliveries or route lookups with an error.
+	FailsRequests Kind = "fails requests"
 	// BehindNAT means that Postfix cannot deliver mail to the public address of the mailstore.
 	BehindNAT Kind = "behind NAT"
 	// DistrustsOwnNode means that the MTA refuses its users' mail because of mynetworks.

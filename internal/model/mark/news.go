@@ -20,6 +20,8 @@ const (
 	EndsProblem Trait = "ends a problem"
 	// ShowsNoOutage marks a skip that stands for a lesser problem of a cluster. It ends an earlier outage, and nothing else.
 	ShowsNoOutage Trait = "shows no outage"
+	// HidesFailure marks such a skip if the lesser problem is a failure, such as a member that is down.
+	HidesFailure Trait = "hides a failure"
 	// SeveralLeaders marks a split cluster. That is as urgent as an outage, although nothing has stopped.
 	SeveralLeaders Trait = "has several leaders"
 	// OfSilentProgram marks the problem of a port whose program has answered no probe.

@@ -10,7 +10,8 @@ import (
 type Item struct {
 	Kind   Kind
 	Status checks.Status
-	// Facts are those of the problem that leads the item, with the nodes of all its problems.
+	// Facts are those of the problem that leads the item, with the nodes of all its problems. If the incident has stopped
+	// or split a cluster, the headline says that.
 	Facts
 	// Former are that problem's facts in the earlier run.
 	Former Facts
@@ -18,9 +19,17 @@ type Item struct {
 	Since time.Time
 	// IsLate is set if the problem has ended, and the reader has never heard of it.
 	IsLate bool
+	// StillDown lists what has not come back at the end of a cluster's outage.
+	StillDown []DownMember
 
 	// Details and Fix are plain text whose sentences are not wrapped. They may quote files and servers.
 	Details, Fix string
+}
+
+// A DownMember is a member of a cluster that does not work.
+type DownMember struct {
+	// Program is a name such as "Kafka". It is empty if the whole node is silent.
+	Program, Node string
 }
 
 // A Kind says what has happened to an incident.

@@ -23,7 +23,11 @@ type Facts struct {
 	// Harm is that of the problem's incident, and Services are those whose users suffer from it.
 	Harm     Harm                  `json:"harm,omitempty"`
 	Services []userservice.Service `json:"services,omitempty"`
-	// Explains holds the keys of the failures that are folded into an incident which harms users, if this is its head.
+	// MayHarm is set if the incident is a failure that may affect a service, but no harm was seen.
+	MayHarm bool `json:"may_harm,omitempty"`
+	// Cluster is set if the problem itself says that a cluster has stopped, or is split.
+	Cluster *ClusterOutage `json:"cluster,omitempty"`
+	// Explains holds the keys of the failures that are folded into an incident which may harm users, if this is its head.
 	// A run without the head's check finds them as problems of their own.
 	Explains []string `json:"explains,omitempty"`
 
@@ -55,6 +59,15 @@ func (f Facts) AreKnown() bool { return f.Headline != mark.Headline{} }
 
 // HarmsUsers reports whether one of the four services fails for some or all of its users.
 func (f Facts) HarmsUsers() bool { return len(f.Services) > 0 }
+
+// IsUrgent reports whether the five-minute run reports the problem.
+func (f Facts) IsUrgent() bool { return f.Harm != Harmless || f.MayHarm }
+
+// A ClusterOutage is a stopped or split cluster.
+type ClusterOutage struct {
+	// Members are the nodes whose faults have caused it, as far as they are known.
+	Members []string `json:"members,omitempty"`
+}
 
 // A Harm says how much an incident has stopped.
 type Harm string
@@ -111,7 +124,7 @@ type Rules struct {
 	RemindAfter, RemindOfOutageAfter time.Duration
 	// ByIncident leaves out the changes of secondary problems, unless their incident has news too.
 	ByIncident bool
-	// OnlyHarm reports only the start, the lasting and the end of a [Harm]. It leaves all other news to a later run.
+	// OnlyHarm reports only the start, the lasting and the end of a [Harm], or of a possible one. It leaves all other news to a later run.
 	OnlyHarm bool
 }
 

@@ -36,7 +36,7 @@ var furtherChecks = []string{
 }
 
 // Checks returns the IDs of the checks.
-func Checks() []string { return slices.Concat(coreChecks, furtherChecks) }
+func Checks() []string { return slices.Concat(coreChecks, furtherChecks, []string{LeaderCheck}) }
 
 // IsSelectedBy reports whether the names that a run was given are those of "outages".
 func IsSelectedBy(names []string) bool {

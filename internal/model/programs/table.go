@@ -351,3 +351,6 @@ var (
 )
 
 func namedAfterUnit(unit string) *Program { return &Program{Name: unit, Unit: unit} }
+
+// MailboxDatabaseService is the Consul service for the mailbox's databases in PostgreSQL. No unit runs it.
+const MailboxDatabaseService = "carbonio-mailbox-db"
