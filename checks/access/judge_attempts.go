@@ -45,7 +45,7 @@ var ways = map[roundtrip.Way]wayInfo{
 
 func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
 	target, way := j.targetOf(attempt), ways[attempt.Way]
-	hasLoginFailed := attempt.Login.Outcome == roundtrip.Failed || attempt.Login.Outcome == roundtrip.Denied && !j.IsRefused
+	hasLoginFailed := attempt.Login.Outcome == roundtrip.Failed && !j.isHeldBack() || attempt.Login.Outcome == roundtrip.Denied && !j.IsRefused
 
 	switch gap := j.describeGap(attempt); {
 	case hasLoginFailed && j.isMailboxStarting:
@@ -93,6 +93,8 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 	way := string(attempt.Way)
 
 	switch obstacle := findUntestedStep(attempt).Obstacle; {
+	case j.RefusedDuring != "", j.isRefusedByFault():
+		return "a fault of the platform may have refused the test account's login"
 	case j.IsRefused:
 		return "the test account cannot log in"
 	case obstacle == roundtrip.SwitchedOff:
@@ -144,7 +146,7 @@ func (j tripJudge) describeUnproven(way roundtrip.Way) string {
 
 // listEffects returns what an attempt shows that has not failed. A success cancels no failure of another user.
 func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
-	if j.isHeldBack() {
+	if j.isAccountUnusable() {
 		return nil
 	}
 
@@ -272,8 +274,7 @@ func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRe
 	}
 
 	for _, earlier := range j.Attempts[:slices.Index(j.Attempts, attempt)] {
-		if login := earlier.Login; earlier.Way == roundtrip.Webmail && login.Outcome == roundtrip.Failed && login.Request != "" &&
-			login.Request != roundtrip.LoginPageRequest {
+		if earlier.Way == roundtrip.Webmail && earlier.HasLoginError() {
 			causes = append(causes, roundTripCheck.Ref(j.targetOf(earlier)))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
@@ -78,7 +79,7 @@ func (judges tripJudges) judge() []checks.Finding {
 func (judges tripJudges) describeUnprovenWebmail() string {
 	var reason string
 	for _, j := range judges {
-		if len(j.attemptsOf(roundtrip.Webmail)) == 0 || !j.result.Proof().IsComplete() || j.isHeldBack() {
+		if len(j.attemptsOf(roundtrip.Webmail)) == 0 || !j.result.Proof().IsComplete() || j.isAccountUnusable() {
 			continue
 		}
 
@@ -118,6 +119,9 @@ func (j tripJudge) judge() []checks.Finding {
 
 // isHeldBack reports whether this run has not logged in, because the account was refused before. That shows nothing about now.
 func (j tripJudge) isHeldBack() bool { return j.IsRefused && j.Refusal().Login.At.Before(j.result.At) }
+
+// isAccountUnusable reports whether the account is held back for a fault of its own, which puts no service in doubt.
+func (j tripJudge) isAccountUnusable() bool { return j.isHeldBack() && j.RefusedDuring == "" }
 
 // leaveToFullRun returns the skip for what only messages can show. It keeps a full run's problem from counting as fixed.
 func (j tripJudge) leaveToFullRun(target string) checks.Finding {
@@ -213,7 +217,7 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 	switch {
 	case j.LDAPError != nil:
 		finding = roundTripCheck.Unknown(j.result, j.user, "the test account's login was refused, perhaps because %s", *j.LDAPError)
-	case j.describeLoginFault() != "" && domain.Name == "" && !j.isHeldBack():
+	case j.isRefusedByFault():
 		finding = roundTripCheck.Skip(j.result, j.user, "the test account's login was refused while %s", j.describeLoginFault())
 		finding.Marks.Add(mark.SawNothing)
 		return finding
@@ -223,6 +227,11 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 		finding = roundTripCheck.Warn(j.result, j.user, "the test account cannot log in because the domain %s has the status %s",
 			domain.Name, domain.Status).
 			WithRemedy(domain.remedy(j.result.Vantage))
+	case j.RefusedDuring != "":
+		finding = roundTripCheck.Warn(j.result, j.user,
+			"the logins of the test account %s are paused because one was refused, perhaps through a fault that has ended", j.user).
+			WithEvidence("fault", "%s", j.RefusedDuring).
+			WithRemedy(checks.Fixf("If the login is refused again, check the password in %s.", j.result.Target.Ask.Password))
 	default:
 		remedy := checks.Fixf("The last line of audit.log has the reason. If the account is missing, locked or expired, or has another "+
 			"password than %s, repair it, or remove it and run carbonio-check test-account again.", j.result.Target.Ask.Password)
@@ -237,11 +246,23 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 	for _, node := range xslices.SortedUnique(append(j.mailstores(), j.result.Vantage)) {
 		finding = finding.CausedBy(address.LDAP(node))
 	}
-	return j.withAge(finding.CausedBy(j.listLoginCauses(refusal)...), refusal.Login, roundtrip.RetryInterval)
+
+	// A proxy passes a login without a session to any mailstore.
+	finding = finding.CausedBy(j.listLoginCauses(refusal)...)
+	for _, other := range cluster.Difference(listMailstores(j.logins.scope), j.mailstores()) {
+		finding = finding.CausedBy(address.Program(other, mailboxHTTPPort))
+	}
+	return j.withAge(finding, refusal.Login, roundtrip.RetryInterval)
+}
+
+// isRefusedByFault reports whether [tripJudge.describeLoginFault] explains the refusal. It cannot explain an earlier one that had
+// no such reason.
+func (j tripJudge) isRefusedByFault() bool {
+	return j.IsRefused && j.describeLoginFault() != "" && j.InactiveDomain.Name == "" && !j.isAccountUnusable()
 }
 
 // describeLoginFault returns what may have refused the right password, and is no failure of another check, or "". Scheduled
-// runs must not hold the account back for it.
+// runs hold the account back only while it lasts.
 func (j tripJudge) describeLoginFault() string {
 	failsOthers := func(s loginStreak) bool {
 		return s.Component == platform.ComponentMailstore && slices.Contains(j.mailstores(), s.node) &&
@@ -255,6 +276,16 @@ func (j tripJudge) describeLoginFault() string {
 		return "the mailbox was starting"
 	case slices.ContainsFunc(j.logins.streaks, failsOthers):
 		return "the logins of other users failed with server errors"
+	}
+
+	// One failing handler of several is only a warning.
+	for result := range routesProbe.Results(j.logins.observations) {
+		data, _ := result.Data()
+		for _, handler := range data.Handlers {
+			if mailstore := handler.mailstore(j.logins.scope); mailstore != "" && handler.returnsError() && len(data.Handlers) > 1 {
+				return "the mailbox on " + mailstore + " failed route lookups"
+			}
+		}
 	}
 	return ""
 }

@@ -355,6 +355,25 @@ func TestNoLoginFollowsARefusedOne(t *testing.T) {
 	}
 }
 
+func TestARefusalDuringAFaultDoesNotBlameTheAccount(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		l.mailstore.LogIn = func(client fakemail.Client, _ string) error { return fakemail.AuthFailed(client.User) }
+		l.pages = map[string]http.HandlerFunc{webpage.Login: respond(502, "")}
+		require.Len(t, l.run().problems(), 2)
+
+		last := l.last[tripUser]
+		last.RefusedDuring = "blocked by services.units haproxy"
+		roundtrip.Schedule.Set(&l.scope.Inputs, roundtrip.Records{tripUser: {Last: last, RefusedAt: time.Now()}})
+		time.Sleep(time.Minute)
+		paused := l.run()
+
+		assert.Empty(t, l.eventsOf("connection"))
+		assert.Len(t, paused.problems(), 1, "the old failure of webmail says nothing about now")
+		assert.NotContains(t, paused.String(), "cannot log in")
+		assert.Contains(t, fmt.Sprint(paused[len(paused)-1].Evidence), "haproxy")
+	})
+}
+
 func TestAMailboxThatHangsIsAskedOnce(t *testing.T) {
 	inTripLab(t, func(t *testing.T, l *tripLab) {
 		l.mailstore.LogIn = func(fakemail.Client, string) error {

@@ -150,7 +150,7 @@ func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	result.Run.Notes = slices.Concat(p.env.ConfigNotes, result.Run.Notes)
 	p.published = &result
 
-	if err := p.roundTrips.Finish(result); err != nil {
+	if err := p.roundTrips.Finish(); err != nil {
 		p.env.Warn(err.Error())
 	}
 

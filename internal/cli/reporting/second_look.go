@@ -77,9 +77,9 @@ func (n notifier) deliversDespiteStop(ctx context.Context) bool {
 	return errors.Is(context.Cause(ctx), app.ErrTerminated) && n.config.Style == notify.Classic && !n.opts.isOutagesRun()
 }
 
-// look observes and judges once, and compares the report with what each channel knows.
+// look observes and judges, and compares the report with what each channel knows.
 func (n notifier) look(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error) {
-	outcome, err := n.job.Look(ctx, timeLimit, roundTrips)
+	outcome, err := n.lookWithLogins(ctx, timeLimit, roundTrips)
 	if err == nil && !outcome.Report.Run.Interrupted {
 		outcome.updates = n.compareWithChannels(outcome.Report)
 	}

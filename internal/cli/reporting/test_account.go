@@ -1,9 +1,12 @@
 package reporting
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
+	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/runner"
@@ -23,4 +26,26 @@ func dropNeedForTestAccount(record runner.MergedRun, services []availability.Sta
 	for i := range services {
 		services[i].NeedsTestAccount = false
 	}
+}
+
+// lookWithLogins observes and judges. Only the report shows that the fault is over for which a test account has paused, so it
+// then looks once more. Without time for that, the next run logs in.
+func (n notifier) lookWithLogins(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error) {
+	started := time.Now()
+	outcome, err := n.job.Look(ctx, timeLimit, roundTrips)
+	if err != nil || !roundTrips.Review(outcome.Report) || outcome.Report.Run.Interrupted {
+		return outcome, err
+	}
+
+	if took := time.Since(started); timeLimit > 0 {
+		if timeLimit -= took; timeLimit < 2*took {
+			return outcome, nil
+		}
+	}
+
+	outcome, err = n.job.Look(ctx, timeLimit, roundTrips)
+	if err == nil {
+		roundTrips.Review(outcome.Report)
+	}
+	return outcome, err
 }

@@ -38,7 +38,7 @@ type account struct {
 	// Checksum shows that the password has changed. Its 16 bits are too few to find the password.
 	Checksum [2]byte `json:"Checksum"`
 
-	// wasTried is set if this run has a result for the account.
+	// wasTried is set if the current look has a result for the account.
 	wasTried bool
 }
 
@@ -85,7 +85,7 @@ func load(dir string, logins []testaccount.Login, readSecret func(platform.Secre
 		password, _ := readSecret(login.Password) // The probe reports an error.
 		if hash := sha256.Sum256([]byte(password)); [2]byte(hash[:]) != current.Checksum {
 			current.Checksum = [2]byte(hash[:])
-			current.RefusedAt = time.Time{}
+			current.RefusedAt, current.EarlyRetries = time.Time{}, nil
 		}
 		state.accounts[login.User] = &current
 	}
@@ -144,27 +144,65 @@ func (s *State) AllowResending() {
 	}
 }
 
-// Finish stores the state. A refusal counts against the account only if the report has found no other cause for it.
-func (s *State) Finish(result report.Report) error {
+// Review takes the report of a look, and pauses the logins of each account that was refused. It reports whether a pause has
+// ended with its fault, so that another look may log in.
+func (s *State) Review(result report.Report) (mayRetry bool) {
+	if s == nil {
+		return false
+	}
+
+	for user, account := range s.accounts {
+		if account.wasTried && account.review(findFault(result, user)) {
+			mayRetry = true
+		}
+		account.wasTried = false
+	}
+	return mayRetry
+}
+
+// findFault returns what the report says in place of a warning about the account, or "" if it blames nothing else.
+func findFault(result report.Report, user string) string {
+	var fault string
+	for _, finding := range result.Findings {
+		switch {
+		case finding.Check != checkid.AccessRoundTrip || finding.Target != user:
+		case finding.Status == checks.Warn:
+			return ""
+		case fault == "", finding.BlockedBy != nil:
+			fault = finding.Message
+		}
+	}
+	return fault
+}
+
+func (a *account) review(fault string) (mayRetry bool) {
+	hasLoggedIn := func(attempt roundtrip.Attempt) bool { return attempt.Login.Outcome == roundtrip.Succeeded }
+	if slices.ContainsFunc(a.Last.Attempts, hasLoggedIn) {
+		a.EarlyRetries = nil
+	}
+
+	// Submission refuses every password while the mailbox fails on logins. Only further logins show how long that outage lasts.
+	isOutage := fault != "" && slices.ContainsFunc(a.Last.Attempts, roundtrip.Attempt.HasLoginError)
+	if !a.Last.IsRefused || isOutage {
+		a.RefusedAt = time.Time{}
+		return false
+	}
+
+	a.RefusedAt = a.Last.Refusal().Login.At
+	if fault != "" {
+		a.Last.RefusedDuring = fault
+		return false
+	}
+	return a.Last.RefusedDuring != "" && a.AllowEarlyRetry()
+}
+
+// Finish stores the state.
+func (s *State) Finish() error {
 	if s == nil {
 		return nil
 	}
 	if stored, err := read(s.dir); err == nil && s.onlyLogsIn && !reflect.DeepEqual(stored, s.atStart) {
 		return nil // A full run has logged in meanwhile, and the record of its messages must not be lost.
-	}
-
-	for user, account := range s.accounts {
-		isWarning := func(finding report.Result) bool {
-			return finding.Check == checkid.AccessRoundTrip && finding.Target == user && finding.Status == checks.Warn
-		}
-
-		switch {
-		case !account.wasTried:
-		case account.Last.IsRefused && slices.ContainsFunc(result.Findings, isWarning):
-			account.RefusedAt = account.Last.Refusal().Login.At
-		default:
-			account.RefusedAt = time.Time{}
-		}
 	}
 
 	if err := statefile.Write(s.dir, fileName, s.accounts); err != nil {

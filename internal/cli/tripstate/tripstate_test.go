@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -39,28 +40,96 @@ func observed(t *testing.T, data roundtrip.Data, probeErr *checks.ProbeError) ru
 	}}
 }
 
-func reportWith(status checks.Status) report.Report {
-	return report.Report{Findings: []report.Result{{Check: checkid.AccessRoundTrip, Target: user, Status: status}}}
+// A timer makes scheduled runs against a mailbox that refuses every login while it has a fault.
+type timer struct {
+	t               *testing.T
+	dir             string
+	isPasswordWrong bool
 }
 
-func TestOnlyAnUnexplainedRefusalHoldsLoginsBack(t *testing.T) {
-	dir, at := t.TempDir(), time.Now().UTC()
-	refused := roundtrip.Data{IsRefused: true, Attempts: []roundtrip.Attempt{{Login: roundtrip.Step{At: at, Outcome: roundtrip.Denied}}}}
-	refusedAtAfter := func(status checks.Status, nodes ...runner.Node) time.Time {
-		state := begin(t, dir, "made-up")
-		state.Note(nodes...)
-		require.NoError(t, state.Finish(reportWith(status)))
-		return state.Records()[user].RefusedAt
+// run returns the number of logins that the next run tries.
+func (r timer) run(hasFault bool) (logins int) {
+	time.Sleep(5 * time.Minute)
+	state := begin(r.t, r.dir, "made-up")
+
+	for mayRetry := true; mayRetry; {
+		record := state.Records()[user]
+		if time.Since(record.RefusedAt) >= roundtrip.RetryInterval {
+			logins++
+			record.Last = r.logIn(hasFault)
+		}
+		state.Note(observed(r.t, record.Last, nil))
+
+		finding := report.Result{Check: checkid.AccessRoundTrip, Target: user, Status: checks.Skip, Message: "blocked by HAProxy"}
+		if record.Last.IsRefused && !hasFault {
+			finding.Status = checks.Warn
+		}
+		mayRetry = state.Review(report.Report{Findings: []report.Result{finding}})
 	}
 
-	assert.Zero(t, refusedAtAfter(checks.Skip, observed(t, refused, nil)))
-	assert.Equal(t, at, refusedAtAfter(checks.Warn, observed(t, refused, nil)))
-	assert.Equal(t, at, refusedAtAfter(checks.Pass), "a run of other checks changes nothing")
+	require.NoError(r.t, state.Finish())
+	return logins
+}
 
-	content, err := os.ReadFile(filepath.Join(dir, fileName))
-	require.NoError(t, err)
-	assert.NotContains(t, string(content), "made-up")
-	assert.Zero(t, begin(t, dir, "new").Records()[user].RefusedAt)
+func (r timer) logIn(hasFault bool) roundtrip.Data {
+	login := roundtrip.Step{At: time.Now(), Outcome: roundtrip.Succeeded}
+	if hasFault || r.isPasswordWrong {
+		login.Outcome = roundtrip.Denied
+	}
+	return roundtrip.Data{IsRefused: login.Outcome == roundtrip.Denied, Attempts: []roundtrip.Attempt{{Login: login}}}
+}
+
+func TestAnUnexplainedRefusalHoldsLoginsBackUntilThePasswordChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := timer{t: t, dir: t.TempDir(), isPasswordWrong: true}
+		assert.Equal(t, []int{1, 0}, []int{r.run(false), r.run(false)})
+
+		state := begin(t, r.dir, "made-up")
+		assert.False(t, state.Review(report.Report{}))
+		assert.NotZero(t, state.Records()[user].RefusedAt, "a run of other checks changes nothing")
+
+		content, err := os.ReadFile(filepath.Join(r.dir, fileName))
+		require.NoError(t, err)
+		assert.NotContains(t, string(content), "made-up")
+		assert.Zero(t, begin(t, r.dir, "new").Records()[user].RefusedAt)
+	})
+}
+
+func TestLoginsPauseOnlyWhileTheFaultLasts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := timer{t: t, dir: t.TempDir()}
+		for range 5 {
+			assert.Equal(t, []int{1, 0}, []int{r.run(true), r.run(true)})
+			assert.Equal(t, "blocked by HAProxy", begin(t, r.dir, "made-up").Records()[user].Last.RefusedDuring)
+			assert.Equal(t, []int{1, 1}, []int{r.run(false), r.run(false)})
+		}
+	})
+}
+
+func TestARefusalAfterAServerErrorPausesNothing(t *testing.T) {
+	state := begin(t, t.TempDir(), "made-up")
+	state.Note(observed(t, roundtrip.Data{IsRefused: true, Attempts: []roundtrip.Attempt{
+		{Way: roundtrip.Webmail, Login: roundtrip.Step{Outcome: roundtrip.Failed, Request: "the login request"}},
+		{Way: roundtrip.Submission, Login: roundtrip.Step{At: time.Now(), Outcome: roundtrip.Denied}},
+	}}, nil))
+
+	state.Review(report.Report{Findings: []report.Result{{Check: checkid.AccessRoundTrip, Target: user, Status: checks.Skip, Message: "blocked"}}})
+	assert.Zero(t, state.Records()[user].RefusedAt)
+}
+
+func TestAFlappingFaultRetriesAWrongPasswordThreeTimesADay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := timer{t: t, dir: t.TempDir(), isPasswordWrong: true}
+		require.Equal(t, 1, r.run(true))
+
+		for day := range 2 {
+			logins := 0
+			for range 24 * 6 {
+				logins += r.run(false) + r.run(true)
+			}
+			assert.Equal(t, 3, logins, "day %d", day)
+		}
+	})
 }
 
 func TestARunThatMayHaveSentHoldsTheNextOneBack(t *testing.T) {
@@ -74,7 +143,7 @@ func TestARunThatMayHaveSentHoldsTheNextOneBack(t *testing.T) {
 	dir = t.TempDir()
 	state := begin(t, dir, "")
 	state.Note(observed(t, failed, nil), observed(t, roundtrip.Data{}, nil))
-	require.NoError(t, state.Finish(report.Report{}))
+	require.NoError(t, state.Finish())
 
 	state = begin(t, dir, "")
 	assert.True(t, isDue(state), "nothing was sent")
@@ -119,7 +188,7 @@ func TestARunThatOnlyLogsInDoesNotChangeWhenMessagesAreDue(t *testing.T) {
 	assert.True(t, full.Records()[user].IsSendingDue(), "even if it was killed")
 
 	full.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: roundtrip.Failed}}}}, nil))
-	require.NoError(t, full.Finish(reportWith(checks.Fail)))
+	require.NoError(t, full.Finish())
 	state, err := beginLogins(dir)
 	require.NoError(t, err)
 	state.AllowResending()
@@ -137,8 +206,8 @@ func TestARunThatOnlyLogsInKeepsWhatAFullRunHasStoredMeanwhile(t *testing.T) {
 
 	full := begin(t, dir, "")
 	full.Note(observed(t, roundtrip.Data{Attempts: []roundtrip.Attempt{{}}, SentAt: time.Now()}, nil))
-	require.NoError(t, full.Finish(reportWith(checks.Pass)))
+	require.NoError(t, full.Finish())
 
-	require.NoError(t, logins.Finish(reportWith(checks.Pass)))
+	require.NoError(t, logins.Finish())
 	assert.False(t, begin(t, dir, "").Records()[user].IsSendingDue())
 }

@@ -14,6 +14,8 @@ type Data struct {
 	Attempts []Attempt `json:"Attempts,omitempty"`
 	// IsRefused is set if the first login was denied, after which nothing else was tried.
 	IsRefused bool `json:"IsRefused,omitempty"`
+	// RefusedDuring names the fault of the platform that may explain the refusal. Only the record of a scheduled run has it.
+	RefusedDuring string `json:"RefusedDuring,omitempty"`
 	// IsFull is set if the account's quota has no room for the messages, so none was sent.
 	IsFull bool `json:"IsFull,omitempty"`
 	// SentAt is when a server may last have accepted a message of this run, or of an earlier scheduled run.
@@ -120,3 +122,8 @@ const (
 )
 
 func (o Obstacle) Error() string { return string(o) }
+
+// HasLoginError reports whether a server has failed on the login itself, and not on the way to it.
+func (a Attempt) HasLoginError() bool {
+	return a.Login.Outcome == Failed && a.Login.Request != "" && a.Login.Request != LoginPageRequest
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
 )
 
 // ProbeKind names the probe's observations, which belong to the subject access.
@@ -18,6 +19,8 @@ const (
 	SendInterval = time.Hour
 	// RetryInterval is the least time between two logins of scheduled runs, while the account is refused.
 	RetryInterval = 24 * time.Hour
+	// MaxEarlyRetries is how often the end of a fault may shorten that time within one such interval.
+	MaxEarlyRetries = 3
 	// MaxUnseenQueueTime is how long a late message is taken to be queued, if it may be on another MTA.
 	MaxUnseenQueueTime = 24 * time.Hour
 )
@@ -34,8 +37,10 @@ type Records map[string]Record
 // A Record is what scheduled runs know about one account.
 type Record struct {
 	Last Data `json:"Last,omitzero"`
-	// RefusedAt is set if the last login was denied, and no other problem explained that.
+	// RefusedAt is set if the last login was denied.
 	RefusedAt time.Time `json:"RefusedAt,omitzero"`
+	// EarlyRetries holds when the end of a fault has allowed another login, since the last one that succeeded.
+	EarlyRetries []time.Time `json:"EarlyRetries,omitempty"`
 	// UnfinishedAt is the start of a run that did not come to its end, and may have sent messages.
 	UnfinishedAt time.Time `json:"UnfinishedAt,omitzero"`
 }
@@ -48,6 +53,19 @@ func isWithin(period time.Duration, since time.Time) bool {
 
 // mayLogIn reports whether a scheduled run may try the password.
 func (r Record) mayLogIn() bool { return !isWithin(RetryInterval, r.RefusedAt) }
+
+// AllowEarlyRetry ends the pause after a refusal, and reports whether it has. A wrong password must not lock the account while a
+// fault comes and goes.
+func (r *Record) AllowEarlyRetry() bool {
+	recent := xslices.Filter(r.EarlyRetries, func(at time.Time) bool { return isWithin(RetryInterval, at) })
+	if len(recent) >= MaxEarlyRetries {
+		return false
+	}
+
+	r.EarlyRetries = slices.Concat(recent, []time.Time{time.Now().UTC()})
+	r.RefusedAt = time.Time{}
+	return true
+}
 
 // IsSendingDue reports whether enough time has passed since messages were sent.
 func (r Record) IsSendingDue() bool {
