@@ -309,6 +309,19 @@ func TestWhereErrorLinesAppear(t *testing.T) {
 	assert.Empty(t, Compare(report.KnownProblems(), later))
 }
 
+func TestStartHereQuotesTheFatalLineOfAnExplainedUnit(t *testing.T) {
+	report := reportOfFindings(Options{},
+		explanationOfUnit(checks.Warn, "services.logs", "known error", "files"),
+		failedUnit("files", "svc1", "ERROR harmless", "FATAL: wombat"),
+		newFinding(checks.Warn, "storage.space", "/opt", "the disk is nearly full"),
+		// Only a report that exceeds the screen repeats the details.
+		failedUnit("tasks", "svc2", strings.Repeat("long ", 40)),
+		failedUnit("preview", "svc2", "one", "two", "three"),
+		failedUnit("storages", "svc2", "four", "five", "six"))
+
+	assert.Regexp(t, `(?s)START HERE.*logged +FATAL: wombat\n`, renderFormat(t, formatsWithEntries["tty"], report))
+}
+
 func TestErrorLinesOfAConsequenceNameTheirUnit(t *testing.T) {
 	disk := newFinding(checks.Fail, "storage.space", "/opt", "the disk is full")
 	report := reportOfFindings(Options{}, disk, withRootCause(failedUnit("slapd", "svc1", "no space left"), disk))

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/fixtext"
+	"carbonio-check/internal/words/logline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -270,11 +271,22 @@ func (p *terminalPage) drawHowToFix(report Report) {
 	}
 }
 
+// ownErrorLines returns the error lines of the entry's head. A head that explains a unit may leave them to that unit's failure.
+func (e *problemEntry) ownErrorLines() []string {
+	head := e.headline()
+	for _, result := range append([]Result{*head}, e.allResults()...) {
+		if len(result.errorLines) > 0 && slices.Equal(result.units, head.units) {
+			return result.errorLines
+		}
+	}
+	return nil
+}
+
 // drawFirstFix draws the error that the entry's program has logged, and the fix. It draws either all commands or none,
 // because running half of them may do harm.
 func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
-	if logged := entry.headline().errorLines; len(logged) > 0 && !p.hidesErrorLines {
-		p.drawLabelled(entryIndent, labelLogged, plainSpan(logged[0]))
+	if logged := entry.ownErrorLines(); len(logged) > 0 && !p.hidesErrorLines {
+		p.drawLabelled(entryIndent, labelLogged, plainSpan(logline.FindReason(logged)))
 	}
 
 	remedies := p.remediesOnScreen(entry)

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/words/logline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -177,7 +178,7 @@ func latestRun(ctx context.Context, host checks.Host, unit string, period time.D
 func Matching(ctx context.Context, host checks.Host, file programs.Log, since time.Time, pattern *lazyregexp.Regexp) Lines {
 	var matching []string
 	for _, line := range rankLines(readLines(ctx, host, file, since.Add(-time.Second))) { // Some logs count in seconds.
-		isRoutine := line.severity == severityNone && exceptionPattern.MatchString(line.text)
+		isRoutine := line.severity == severityNone && logline.IsException(line.text)
 		if !isRoutine && pattern.MatchString(line.text) {
 			matching = append(matching, line.text)
 		}

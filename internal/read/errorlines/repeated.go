@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/words/logline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -106,7 +107,7 @@ func findErrors(lines []datedLine) []loggedError {
 
 		// In the journal, each line of a stack trace is an entry of its own.
 		switch {
-		case last >= 0 && exceptionPattern.MatchString(message) && line.at.Sub(entries[last][0].at) <= time.Second:
+		case last >= 0 && logline.IsException(message) && line.at.Sub(entries[last][0].at) <= time.Second:
 			entries[last] = []datedLine{entries[last][0], line}
 		case !line.continuesEntry && message != "" && !framePattern.MatchString(message):
 			entries = append(entries, []datedLine{line})

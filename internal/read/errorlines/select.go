@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/words/logline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -38,8 +39,6 @@ type rankedLine struct {
 // A level counts only at the start of a message, because a stranger may have supplied the rest.
 // Write alternatives as ^(?:a|b). With ^a|^b, the regexp package tries every position of every line.
 var (
-	fatalPattern = lazyregexp.New(`^(?:(?:\w+: )?\[?(?i:fatal|panic|emerg|alert|crit|critical)\b|` +
-		`Exception in thread |Terminating due to |Error occurred during initialization)`)
 	errorLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:error|err|severe)\b`)
 	quietLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:trace|debug|info|note|notice|warn|warning)\b`)
 	warningLevelPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:warn|warning)\b`)
@@ -47,9 +46,8 @@ var (
 		`invalid|not found|no such|missing|bad |unknown|unrecognized|mismatch|corrupt|not permitted|already in use`)
 
 	// detailPattern matches the lines in which PostgreSQL explains an error.
-	detailPattern    = lazyregexp.New(`^(?:DETAIL|HINT):`)
-	exceptionPattern = lazyregexp.New(`^(?:Caused by: |(?:[a-z]\w*\.)*[\w$]+(?:Exception|Error)\b[\w$]*(?::|$))`)
-	framePattern     = lazyregexp.New(`^(?:at \S+\(|at \S+ \(|\.\.\. \d+ |File "|goroutine \d+ |/\S+\.go:\d+)`)
+	detailPattern = lazyregexp.New(`^(?:DETAIL|HINT):`)
+	framePattern  = lazyregexp.New(`^(?:at \S+\(|at \S+ \(|\.\.\. \d+ |File "|goroutine \d+ |/\S+\.go:\d+)`)
 
 	// treePattern matches a branch of the tree of its components that Jetty prints after each start. The names in it
 	// include those of error handlers and exceptions.
@@ -109,7 +107,7 @@ func rankLines(lines []string) []rankedLine {
 			level = severityNone
 		case detailPattern.MatchString(message):
 			level = entryLevel
-		case exceptionPattern.MatchString(message):
+		case logline.IsException(message):
 			level = max(entryLevel, severityError)
 		case level == severityUnmarked && entryLevel == severityNone:
 			level = severityNone
@@ -129,7 +127,7 @@ func isEpilogue(message string) bool {
 
 // startsEntry reports whether a line has a level of its own, and so does not continue an earlier one.
 func startsEntry(message string) bool {
-	return fatalPattern.MatchString(message) || errorLevelPattern.MatchString(message) ||
+	return logline.IsFatal(message) || errorLevelPattern.MatchString(message) ||
 		quietLevelPattern.MatchString(message) || sessionPattern.MatchString(message) || strings.HasPrefix(message, "LOG:")
 }
 
@@ -137,7 +135,7 @@ func severityOf(message string) severity {
 	switch {
 	case message == "", framePattern.MatchString(message), treePattern.MatchString(message), sessionPattern.MatchString(message):
 		return severityNone
-	case fatalPattern.MatchString(message):
+	case logline.IsFatal(message):
 		return severityFatal
 	case errorLevelPattern.MatchString(message):
 		return severityError
