@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/safecmd"
@@ -24,8 +25,11 @@ import (
 // judgeBroker returns the finding on a broker. A failure shows the errors that the broker has logged.
 func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	finding := c.judgeMembership(broker)
-	if finding.Status == checks.Fail {
-		finding.ErrorLines = c.localBrokers[broker.Node()].ErrorLines.Shown()
+	switch local := c.localBrokers[broker.Node()]; {
+	case finding.ExplainsUnits:
+		finding.ErrorLines = local.ErrorLines.Shown()
+	case finding.Status == checks.Fail, finding.Marks.Has(mark.InTransition):
+		finding.ErrorLines = local.LinesToQuote()
 	}
 	return finding
 }

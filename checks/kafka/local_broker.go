@@ -90,7 +90,11 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, broker broker
 		failure.ExplainsUnits = true
 		return failure.WithRemedy(c.otherClusterIDRemedy(node))
 	case local.IsNew && len(local.ErrorLines) == 0:
-		return fault.MarkStopped(localserver.ReportStart(brokersCheck, broker, programs.Kafka, node), node, brokerPort, controllerPort)
+		start := localserver.ReportStart(brokersCheck, broker, programs.Kafka, node)
+		if len(local.LastCrash.ErrorLines) > 0 {
+			start.Message = checks.Textf("Kafka on %s is starting again after a crash; check again in a minute", node)
+		}
+		return fault.MarkStopped(start, node, brokerPort, controllerPort)
 	case local.Runs():
 		failure.Message = checks.Textf("Kafka on %s is running, but refuses connections", node)
 		if c.isAlive(broker) == cluster.No {

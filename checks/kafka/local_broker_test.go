@@ -96,3 +96,23 @@ func TestAFailedRunIsReadOnce(t *testing.T) {
 		assert.Equal(t, 1, readings, "in the state %s", state)
 	}
 }
+
+func TestARestartedBrokerQuotesItsFirstCrash(t *testing.T) {
+	const fatal = "ERROR kafka.Kafka$ - Exiting Kafka due to fatal exception"
+	prefix := time.Now().Format(time.RFC3339) + " svc1 "
+	journal := prefix + "java[7]: " + fatal + "\n" +
+		prefix + "systemd[1]: carbonio-kafka.service: Failed with result 'exit-code'.\n" +
+		prefix + "systemd[1]: Started carbonio-kafka.service.\n" +
+		prefix + "java[8]: ERROR Exceptionally slow controller event\n"
+	run := func(_ context.Context, command string, args ...string) (string, error) {
+		if command == "journalctl" {
+			return carbonio.NewestFirst(journal), nil
+		}
+		return "Id=" + args[2] + "\nActiveState=active\nNRestarts=1\n", nil
+	}
+
+	host := checks.Host{Run: run, Files: checkstest.FakeFiles(nil), Machine: checkstest.FakeMachine{}}
+	data, err := observeLocalBroker(t.Context(), host, checks.Target[checks.NoParams]{})
+	require.NoError(t, err)
+	assert.Equal(t, []string{fatal}, data.LinesToQuote())
+}

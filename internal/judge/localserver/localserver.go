@@ -25,6 +25,13 @@ type Data struct {
 	IsNew bool `json:",omitempty"`
 	// ErrorLines hold the last error of a running program, or those with which it has failed.
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// LastCrash is set if the program runs only because systemd has just restarted it.
+	LastCrash Crash `json:",omitzero"`
+}
+
+// A Crash is the end of a program's previous run.
+type Crash struct {
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 }
 
 // NewProbe returns the probe of a program on the nodes with one of the components, or on all nodes if none is given.
@@ -69,6 +76,7 @@ func Observe(ctx context.Context, host checks.Host, program *programs.Program) (
 	switch {
 	case data.Runs():
 		data.ErrorLines = errorlines.LastError(ctx, host, errorlines.SourceOf(program), lastErrorPeriod)
+		data.LastCrash.ErrorLines = node.CrashLines(program)
 	case data.State == runstate.Crashing && hasHistory:
 		data.ErrorLines = history.ErrorLines
 	case data.State == runstate.Crashing:
@@ -88,6 +96,14 @@ func ByNode(probe *checks.LocalProbe[Data], observations checks.Observations) ma
 
 // Runs reports whether the program is known to be running or starting, so that a start would change nothing.
 func (d Data) Runs() bool { return d.State == runstate.Running || d.State == runstate.Starting }
+
+// LinesToQuote returns the lines that best explain why the program does not work.
+func (d Data) LinesToQuote() []string {
+	if lines := d.LastCrash.ErrorLines.Shown(); len(lines) > 0 {
+		return lines
+	}
+	return d.ErrorLines.Shown()
+}
 
 // RefusalRemedy returns the remedy for a program that runs on a node, but refuses connections to a port.
 func RefusalRemedy(program *programs.Program, node checks.Vantage, port int) checks.Remedy {

@@ -45,6 +45,12 @@ type History struct {
 	IsRecovering bool `json:",omitempty"`
 }
 
+// isOutlivedBy reports whether the unit has been up clearly longer than between its failures. systemd keeps counting the
+// restarts if the cause was corrected without a manual restart.
+func (h History) isOutlivedBy(unit systemd.UnitDetails) bool {
+	return h.LongestUptime != nil && unit.For > 2*(*h.LongestUptime)+Margin
+}
+
 // A Failure is the end of a run that has failed.
 type Failure struct {
 	At time.Time

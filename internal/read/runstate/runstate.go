@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/errorlines"
 )
 
 // A State is what a program is doing. Observations store the values.
@@ -123,6 +124,16 @@ func (n Node) IsWarmingUp(program *programs.Program, period time.Duration) bool 
 	return n.wasStarting(program, n.At, period)
 }
 
+// CrashLines returns the errors that ended a program's previous run, for as long as its new run may end in the same way.
+func (n Node) CrashLines(program *programs.Program) errorlines.Lines {
+	unit, history := n.Unit(program), n.Histories[program.Unit]
+	isOver := unit.For >= gracePeriod && history.isOutlivedBy(unit)
+	if crashes, _ := n.countCrashes(program); crashes == 0 || history.IsRepeated || isOver {
+		return nil
+	}
+	return history.ErrorLines
+}
+
 func (n Node) isInitScriptStarting() bool {
 	status := n.StatusOf(programs.ByUnit(programs.InitScriptUnit))
 	return status.State == Starting && status.Reason != Stopping
@@ -163,14 +174,12 @@ func (n Node) statusWhileActive(program *programs.Program) Status {
 	}
 
 	crashes, _ := n.countCrashes(program)
-	// systemd keeps counting the restarts if the cause was corrected without a manual restart.
-	hasOutlivedFailures := history.LongestUptime != nil && unit.For > 2*(*history.LongestUptime)+Margin
 	mayFailAtEachStart := history.StopsStart || len(history.Failures) == 0
 	// systemd calls a unit of these types active as soon as its program runs.
 	isActiveEarly := unit.Type == "simple" || unit.Type == "exec"
 
 	switch {
-	case crashes >= LoopThreshold && hasOutlivedFailures:
+	case crashes >= LoopThreshold && history.isOutlivedBy(unit):
 		return Status{Running, LeftLoop}
 	case crashes >= LoopThreshold:
 		return Status{Crashing, RestartLoop}
