@@ -57,6 +57,7 @@ func (j webmailJudge) listMeshCauses(request webpage.Request) []checks.FindingRe
 			programs.SidecarOf(service).Ref(node),
 			fault.OwnHealthRef(service, node),
 			fault.Ref(checkid.MeshServices, checks.ServiceTarget(service, node)),
+			fault.Ref(checkid.MeshServices, checks.ServiceTarget(service+"-sidecar-proxy", node)), // Only it shows a node's maintenance mode.
 		)
 	}
 	return append(causes, programs.ProxySidecar.Ref(j.node), programs.Consul.Ref(j.node), checks.MeshAgentRef(j.node), checks.MeshLeaderRef("mesh"))

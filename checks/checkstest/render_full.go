@@ -106,6 +106,13 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if omission := marks.Omission(); omission != nil {
 		p.add("not checked", omission.Name, omission.Reason)
 	}
+	if recovery := marks.Recovery(); recovery != nil {
+		replacement, _ := recovery.Finding.(checks.Finding)
+		p.add("if healthy", string(replacement.Status), replacement.Message.String())
+	}
+	for _, unit := range slices.Sorted(maps.Keys(marks.CrashLines())) {
+		p.add("crash of "+unit, marks.CrashLines()[unit]...)
+	}
 	p.add("would fail", marks.WouldFail())
 	p.add("bytes",
 		textIf(marks.OccupiedBytes() > 0, fmt.Sprintf("%d occupied", marks.OccupiedBytes())),

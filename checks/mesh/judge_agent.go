@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
@@ -33,6 +34,7 @@ func (s meshState) judgeAgent(witnesses []meshState) (finding checks.Finding, un
 	switch {
 	case s.isStillStarting():
 		finding = localserver.ReportStart(agentCheck, s, programs.Consul, node).CausedBy(ldapServerEntryCheck.Ref(node))
+		finding.ErrorLines = s.localServers[node].LastCrash.ErrorLines.Shown()
 		return markAgentStopped(finding, node), "the Consul agent is still starting"
 
 	case s.Contact.State == peer.AcceptsButSilent:
@@ -42,7 +44,7 @@ func (s meshState) judgeAgent(witnesses []meshState) (finding checks.Finding, un
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
 			WithRemedy(checks.Fixf("Restart the unresponsive Consul agent.").RunHere("%s\n%s", restartAgentCommand, agentLogCommand))
 		finding.Units = []string{programs.Consul.Unit}
-		return finding, "the Consul agent is not responding"
+		return fault.MarkIfHung(finding, node, s.Contact, serverRPCPort, gossipPort), "the Consul agent is not responding"
 
 	case s.Contact != peer.Contact{}:
 		return s.judgeClosedAgent()

@@ -11,9 +11,12 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/multiline"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -64,11 +67,18 @@ func (s meshState) judgeServices() []checks.Finding {
 				"the Consul health check for %s has not run yet; try again in a minute", instance)
 			finding.Units = instance.units()
 			findings = append(findings, finding)
+		case xslices.All(failures, healthCheck.repeatsNodeMaintenance) && len(failing[serviceInstance{node: instance.node}]) == 0:
+			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
+				"maintenance mode has ended, and Consul updates the health check of %s within a minute", instance))
 		case s.isDisabledVirusScanner(instance, failing[instance]):
 			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
 				"the virus scanner is not enabled on %s", instance.node))
 		default:
-			findings = append(findings, s.judgeFailingInstance(instance, s.withoutPassed(failing[instance])))
+			finding := s.judgeFailingInstance(instance, s.withoutPassed(failing[instance]))
+			if fault.Unhealthy.IsShownBy(&finding) && s.hasStandby(instance, failing) {
+				finding.Marks.Add(mark.HasStandby)
+			}
+			findings = append(findings, finding)
 		}
 	}
 	findings = append(findings, s.judgeMissingSidecars()...)
@@ -142,10 +152,11 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	slices.SortStableFunc(failing, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
 	for _, check := range failing {
 		if serviceID, inMaintenance := check.serviceInMaintenance(); inMaintenance {
-			return serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode in Consul", instance).
+			finding := serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode in Consul", instance).
 				Got("%s", cmp.Or(check.Notes, check.Output, "no reason given")).
 				Want("passing").
 				WithRemedy(endMaintenanceRemedy(instance.node, serviceID))
+			return headline.Mark(finding, "Consul's maintenance mode is on", "Consul's maintenance mode is off")
 		}
 	}
 
@@ -204,7 +215,25 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 
 	service, isSidecar := strings.CutSuffix(instance.service, sidecarSuffix)
 	if isSidecar && xslices.All(failing, healthCheck.isSidecarAlias) {
-		finding = finding.CausedBy(serviceHealthCheck.Ref(serviceInstance{service: service, node: instance.node}.String()))
+		finding = finding.CausedBy(
+			serviceHealthCheck.Ref(serviceInstance{service: service, node: instance.node}.String()),
+			serviceHealthCheck.Ref(instance.node))
+	} else if status != "critical" {
+		finding.Marks.Add(mark.HeadsItsEffects) // An alias check repeats a warning too.
+	}
+	return markSilentPorts(finding, instance.node, failing)
+}
+
+// localTimeoutPattern matches the output of an HTTP or TCP check that got no response from a port of its own node.
+var localTimeoutPattern = lazyregexp.New(
+	`^(?:Get "https?://|dial tcp )(?:127\.0\.0\.1|localhost):(\d+)\S*: (?:context deadline exceeded|i/o timeout)`)
+
+// markSilentPorts returns the finding, marked with the ports on which the checks have timed out.
+func markSilentPorts(finding checks.Finding, node string, failing []healthCheck) checks.Finding {
+	for _, check := range failing {
+		if match := localTimeoutPattern.FindStringSubmatch(check.Output); match != nil {
+			finding = fault.SilentToConsul.Of(match[1], node).Mark(finding)
+		}
 	}
 	return finding
 }
@@ -220,9 +249,14 @@ func endMaintenanceRemedy(node, serviceID string) checks.Remedy {
 		Or(checks.Fixf("List the services that are in maintenance mode.").InspectOn(node, "consul maint"))
 }
 
-// isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever the service's check does.
+// isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever a check of its service or node does.
 func (c healthCheck) isSidecarAlias() bool {
 	return strings.HasPrefix(c.Name, "Connect Sidecar Aliasing")
+}
+
+// repeatsNodeMaintenance reports whether this is an alias check that last found its node in maintenance mode.
+func (c healthCheck) repeatsNodeMaintenance() bool {
+	return c.isSidecarAlias() && strings.HasPrefix(c.Output, `Aliased check "Node Maintenance Mode"`)
 }
 
 // isDatabase reports whether the instance stands for a PostgreSQL database, as carbonio-files-db does. Such a service

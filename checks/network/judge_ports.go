@@ -217,6 +217,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
+		finding.Marks.Add(mark.GotNoResponse)
 		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
 	case p.State == peer.Rejected && p.hasNoRoute():

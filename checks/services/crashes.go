@@ -17,7 +17,9 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -43,6 +45,8 @@ type crash struct {
 	Status string `json:",omitempty"`
 	// Count is the number of the unit's crashes in the crashPeriod.
 	Count int
+	// ErrorLines are empty if the unit has ended again or has logged much since.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 }
 
 // crashesByUnit maps a unit, without its suffix, to its latest crash.
@@ -80,7 +84,25 @@ func observeCrashes(ctx context.Context, host checks.Host, _ targetWithoutParams
 		Period:     crashPeriod + settlingPeriod,
 		MaxEntries: maxCrashEntries,
 	})
-	return findCrashes(excerpt, time.Now().Add(-crashPeriod)), err
+	crashes := findCrashes(excerpt, time.Now().Add(-crashPeriod))
+	crashes.addErrorLines(ctx, host)
+	return crashes, err
+}
+
+// addErrorLines adds the errors with which the units have crashed, as far as they can be read in time. It reads only the
+// journal, because a log file also has the lines of the new run.
+func (c crashesByUnit) addErrorLines(ctx context.Context, host checks.Host) {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
+	for unit, latest := range c {
+		run := errorlines.LastEndedRun(ctx, host, unit)
+		if run.HasFailed && run.Ended.Sub(latest.At).Abs() <= runstate.Margin {
+			run.Entries = slices.DeleteFunc(run.Entries, journal.Entry.IsFromSystemd) // The crash has their content.
+			latest.ErrorLines = errorlines.OfRun(ctx, host, errorlines.Source{Unit: unit}, run)
+			c[unit] = latest
+		}
+	}
 }
 
 // findCrashes returns the crashes since the given time after which systemd has scheduled a restart. It schedules none
@@ -171,6 +193,7 @@ func (n *nodeServices) judgeCrash(unit string, latest crash) checks.Finding {
 		finding = finding.CausedBy(fault.Ref(checkid.SystemOOMKills, n.Node))
 	}
 
+	finding.ErrorLines = latest.ErrorLines.Shown()
 	finding.Marks.Add(mark.Event)
 	return headline.Unit(unit).Mark(finding, "crashed and restarted", "runs again")
 }

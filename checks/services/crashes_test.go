@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/read/journal"
 )
@@ -128,4 +129,21 @@ func FuzzFindCrashes(f *testing.F) {
 			require.Positive(t, crash.Count)
 		}
 	})
+}
+
+func TestACrashKeepsItsOwnFatalLine(t *testing.T) {
+	now := time.Now()
+	at := now.Add(-time.Hour)
+	text := at.Format(time.RFC3339) + " mail a[7]: FATAL: reason\n" +
+		journalOfEvents(now, unitEvent{time.Hour, exitedMessages}, unitEvent{time.Hour, restartMessages})
+	host := checks.Host{
+		Files:   checkstest.FakeFiles(nil),
+		Machine: checkstest.FakeMachine{},
+		Run:     func(context.Context, string, ...string) (string, error) { return carbonio.NewestFirst(text), nil },
+	}
+
+	crashes := crashesByUnit{"a": {At: at}, "earlier": {At: at.Add(-time.Hour)}}
+	crashes.addErrorLines(t.Context(), host)
+	assert.Equal(t, []string{"FATAL: reason"}, crashes["a"].ErrorLines.Shown())
+	assert.Empty(t, crashes["earlier"].ErrorLines)
 }

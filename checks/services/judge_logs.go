@@ -110,10 +110,12 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	}
 
 	service, isObserved := j.nodes.findService(signature.stops, node)
-	hasStartedSince := isObserved && match.LaterStarts > 0 && !service.hasFailed() && service.state != runStateInTransition
-	isOwnJournal := signature.stops == result.Target.Ask.Unit
-	if signature.stops != "" && isOwnJournal && (hasStartedSince || match.LaterFailures > 0) {
-		return logsCheck.Skip(result, match.Pattern, "%s on %s has since been started without this error", signature.stops, node)
+	isStateKnown := isObserved || signature.stops == programs.Patroni.Unit // See countLaterRuns.
+	hasStartedSince := isStateKnown && match.LaterStarts > 0 && !service.hasFailed() && service.state != runStateInTransition
+	isOwnJournal := signature.stops != "" && signature.stops == result.Target.Ask.Unit
+	outdated := logsCheck.Skip(result, match.Pattern, "%s on %s has since been started without this error", signature.stops, node)
+	if isOwnJournal && (hasStartedSince || match.LaterFailures > 0) {
+		return outdated
 	}
 
 	if !isKnown && service.hasFailed() && len(service.errorLines.Shown()) > 0 {
@@ -145,6 +147,13 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		finding.Marks.Add(mark.Event)
 	}
 
+	if isOwnJournal {
+		outdated.Marks.AddSuccesses(mark.Attempts{signature.stops: result.At})
+		finding.Marks.SetRecovery(mark.Recovery{Unit: signature.stops, Finding: outdated})
+	}
+	if signature.hasForeignData {
+		finding = finding.WithRemedy(foreignDataRemedy(match.DataDir))
+	}
 	if signature.pattern == lostBrokerTokenSignature.pattern {
 		finding = finding.CausedBy(fault.PendingSetups.On(node).Ref())
 	}

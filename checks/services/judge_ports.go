@@ -185,6 +185,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	if unit != "" {
 		finding.Units = []string{unit}
 	}
+	finding = fault.MarkIfHung(finding, result.Vantage, contact, protocol.Port)
 	finding = withPortHeadline(finding, unit, protocol.Port)
 	finding.ErrorLines = reply.ErrorLines.Shown()
 

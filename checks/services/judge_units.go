@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -49,7 +50,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range running {
 		if service.recoveredFor > 0 {
-			findings = append(findings, withRecoveryHeadline(n.judgeRecoveredService(service), service.Unit))
+			findings = append(findings, n.judgeRecoveredService(service))
 		}
 	}
 
@@ -65,6 +66,8 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 			findings = append(findings, withJustStartedHeadline(n.judgeJustStarted(service), service.Unit))
 		}
 	}
+
+	n.markCrashes(&findings[0])
 	return findings
 }
 
@@ -76,12 +79,40 @@ func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Findi
 	remedy := checks.Fixf("If you have corrected the cause, nothing more is needed, and this warning ends within ten minutes. "+
 		"Otherwise read in the log why the service failed.").
 		InspectHere("journalctl -u %s -n 200", service.Unit)
-	return unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
+	finding := unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
 		"%s on %s has been running again for %s, after systemd restarted it %s",
-		service.Unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
+		service.Unit, n.Node, amount.Age(unit.For), formatOccurrences(unit.Restarts)).
 		Got("%s", service.reportedState).
 		Want("a service that runs without failures").
 		WithRemedy(remedy)
+	finding.ErrorLines = service.errorLines.Shown()
+	return withRecoveryHeadline(finding, service.Unit)
+}
+
+// mayHaveRejoined reports whether a service is a running member of a cluster, and counts as down only for its restarts. In a
+// unit's first seconds, or if its port is taken, the member that responds may be a process that somebody has started by hand.
+func (n *nodeServices) mayHaveRejoined(service serviceStatus) bool {
+	data, _ := n.units.Data()
+	unit, _ := data.findUnit(service.unitFile)
+
+	isMember := slices.Contains([]*programs.Program{programs.LDAP, programs.Consul, programs.Kafka, programs.ZooKeeper}, service.Program)
+	isUp := unit.Active == "active" && unit.For > runstate.Margin
+	return isMember && isUp && service.problem == problemRestartLoop && len(n.heldPorts(service)) == 0
+}
+
+// markCrashes gives a finding on the node the errors of the running services that have just crashed. Only other checks
+// can tell whether those services work.
+func (n *nodeServices) markCrashes(finding *checks.Finding) {
+	linesByUnit := map[string][]string{}
+	for _, service := range n.servicesInState(runStateRunning) {
+		if lines := service.crashLines.Shown(); len(lines) > 0 {
+			linesByUnit[service.Unit] = lines
+		}
+	}
+
+	if len(linesByUnit) > 0 {
+		finding.Marks.SetCrashLines(linesByUnit)
+	}
 }
 
 // servicesInNodeWideStop returns the stopped services that should be reported together instead of one by one. That
@@ -197,6 +228,9 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	if n.needsStart(service) {
 		finding.Marks.Add(mark.NeedsStart)
+	}
+	if n.mayHaveRejoined(service) {
+		finding.Marks.SetRecovery(mark.Recovery{Unit: service.Unit, Finding: n.judgeRecoveredService(service)})
 	}
 	if service.Impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.Impact)

@@ -78,6 +78,8 @@ type serviceStatus struct {
 	justStarted bool
 	// errorLines are the errors with which the service has ended, or the error that it repeats while it starts.
 	errorLines errorlines.Lines
+	// crashLines are the errorLines of a service that systemd has just restarted.
+	crashLines errorlines.Lines
 	// reportedState is the state in the words of systemd or zmcontrol.
 	reportedState checks.Text
 	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
@@ -343,6 +345,7 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails, states runstate.Node) 
 	status := states.StatusOf(service.Program)
 	service.state, service.problem = d.classifyUnit(unit, status)
 	service.errorLines = states.Histories[service.Unit].ErrorLines
+	service.crashLines = states.CrashLines(service.Program)
 	service.justStarted = status.Reason == runstate.JustStarted
 	if status.Reason == runstate.LeftLoop {
 		service.recoveredFor = unit.For

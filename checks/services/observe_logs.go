@@ -49,6 +49,8 @@ type logSignatureMatch struct {
 	LaterFailures int `json:"later_failures,omitempty"`
 	// ClosedDir is where the directory of the fault leads, if it has one.
 	ClosedDir permissions.Target `json:"closed_dir,omitzero"`
+	// DataDir is Patroni's data directory, if the fault lies there and its path is known.
+	DataDir string `json:",omitempty"`
 	// Covered is the period that was read, if the last hour was too long to read. It is set only on a last element
 	// without a pattern, because the probe's data is stored as a list.
 	Covered *time.Duration `json:"covered,omitempty"`
@@ -116,8 +118,11 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 	for i := range matches {
 		matches[i].LastLine = shortenLogLine(ctx, matches[i].LastLine, source)
 		matches[i].countLaterRuns(log.runs, source)
-		if signature, _ := findSignature(source, matches[i].Pattern); signature.closedDir != "" {
+		switch signature, _ := findSignature(source, matches[i].Pattern); {
+		case signature.closedDir != "":
 			matches[i].ClosedDir = permissions.Observe(host.Files, signature.closedDir)
+		case signature.hasForeignData:
+			matches[i].DataDir = readPatroniDataDir(host)
 		}
 	}
 
@@ -147,6 +152,11 @@ func (m *logSignatureMatch) countLaterRuns(runs []journal.Run, source logSource)
 	for _, run := range slices.Backward(runs) {
 		if slices.ContainsFunc(run.Entries, isMatch) {
 			return
+		}
+
+		// Patroni's unit is not observed, so only the journal shows that a start has got past the fault.
+		if signature.stops == programs.Patroni.Unit && run.Ended.IsZero() && time.Since(run.Began) < patroniStartPeriod {
+			continue
 		}
 
 		m.LaterStarts++

@@ -90,7 +90,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		if service.isFromZmcontrol() {
 			return known.remedy.Then(checks.Fixf("Then restart the mailbox.").RunHere("%s", service.Command(n.OS, programs.Restart)))
 		}
-		return known.remedy.Then(restartRemedy(unit))
+		return known.remedy.Then(n.restartRemedy(service))
 	}
 	if service.isFromZmcontrol() && unit != programs.Consul.Unit {
 		remedy := n.occupiedPortsRemedy(service).Then(service.deniedFileRemedy())
@@ -123,7 +123,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			Do(fix.EnableUnit{Unit: toEnable, Now: true}))
 
 	case len(n.heldPorts(service)) > 0:
-		return n.occupiedPortsRemedy(service).Then(restartRemedy(unit))
+		return n.occupiedPortsRemedy(service).Then(n.restartRemedy(service))
 
 	case !n.wouldFailAgain(service):
 		showLog := checks.Fixf("Read the log of %s to see why it was stopped.", unit).InspectHere("journalctl -u %s -n 50", unit)
@@ -137,7 +137,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			correct = correct.InspectHere("tail -n 50 %s", file.Path)
 		}
 	}
-	return n.occupiedPortsRemedy(service).Then(correct, service.templateRemedy(), service.deniedFileRemedy(), restartRemedy(unit))
+	return n.occupiedPortsRemedy(service).Then(correct, service.templateRemedy(), service.deniedFileRemedy(), n.restartRemedy(service))
 }
 
 // templateRemedy returns the sentence that leads from a generated file in the service's errors to its template, or nil.
@@ -149,8 +149,12 @@ func (s serviceStatus) templateRemedy() checks.Remedy {
 }
 
 // restartRemedy returns the step that follows the correction of a unit that has failed under systemd.
-func restartRemedy(unit string) checks.Remedy {
-	return checks.Fixf("Then restart the service.").RunHere("%s", programs.RecoverUnitCommand(unit))
+func (n *nodeServices) restartRemedy(service serviceStatus) checks.Remedy {
+	advice := checks.Fixf("Then restart the service.")
+	if n.mayHaveRejoined(service) {
+		advice = checks.Fixf("Then restart the service, unless it already works again.")
+	}
+	return advice.RunHere("%s", programs.RecoverUnitCommand(service.Unit))
 }
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.

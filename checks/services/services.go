@@ -174,7 +174,7 @@ var unitsCheck = &checks.Check{
 	Why: "While a service is down, the features that need it fail. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
 		"fails once its start has repeated the same error for a minute. MariaDB is starting for as long as it recovers from a crash. A " +
-		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
+		"service that has stayed up clearly longer than between its failures, or that works in its cluster again, gets a warning for ten minutes. A " +
 		"service that crashed and that systemd restarted gets a warning for 26 hours, which a scheduled run sends once. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
 		"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",

@@ -38,6 +38,8 @@ type logSignature struct {
 	closedDir string
 	// blockedPort is the port that a firewall blocks, if that is the fault.
 	blockedPort firewall.PortRange
+	// hasForeignData is set if the fault lies in Patroni's data directory, whose path the remedy needs.
+	hasForeignData bool
 	// needsDatabase is set if a stopped PostgreSQL explains the line.
 	needsDatabase bool
 	// needsLDAP is set if a stopped LDAP server explains the line.
@@ -289,13 +291,12 @@ var logSignatures = []logSignature{
 	collationSignature.in(logSource{File: ubuntuPostgresLogPath}),
 	collationSignature.in(logSource{File: rhelPostgresLogDir}),
 	{
-		log:     logSource{Unit: programs.Patroni.Unit},
-		pattern: "system ID mismatch",
-		meaning: "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
-		stops:   programs.Patroni.Unit,
-		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. Only then " +
-			"move this node's data directory aside and start Patroni, which copies the data from the leader."),
-		source: platform.SourcePatroniDocs,
+		log:            logSource{Unit: programs.Patroni.Unit},
+		pattern:        "system ID mismatch",
+		meaning:        "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
+		stops:          programs.Patroni.Unit,
+		hasForeignData: true,
+		source:         platform.SourcePatroniDocs,
 	},
 	{
 		log:           logSource{Unit: programs.Kafka.Unit},

@@ -41,7 +41,7 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 			finding.Vantage = state.Vantage
 			if local := localServers[finding.Target]; local.Runs() && fault.Stopped.OnPort(finding.Target, clientPort).IsShownBy(&finding) {
 				finding = finding.WithRemedy(localserver.RefusalRemedy(programs.ZooKeeper, scope.Vantage(finding.Target), clientPort))
-				finding.ErrorLines = local.ErrorLines.Shown()
+				finding.ErrorLines = local.LinesToQuote()
 			}
 			findings = append(findings, finding)
 		}
@@ -149,7 +149,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	if member.Contact.State == peer.Refused {
 		return fault.MarkUnresponsive(finding, node, member.Contact, clientPort, quorumPort, electionPort)
 	}
-	return finding
+	return fault.MarkIfHung(finding, node, member.Contact, clientPort, quorumPort, electionPort)
 }
 
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.

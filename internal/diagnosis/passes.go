@@ -27,6 +27,10 @@ type pass struct {
 var passes = []pass{
 	// First, because all other passes read the possible causes.
 	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
+	// Before any pass replaces a finding that holds the lines.
+	{name: "crashes", run: (*diagnosis).quoteCrashes},
+	// Before any pass takes a member's past for a failure, or skips what its cluster has answered.
+	{name: "recoveries", run: (*diagnosis).acceptRecoveries},
 	// Before anything is concluded from a problem that the run will not report.
 	{name: "harmless", run: (*diagnosis).skipHarmlessProblems},
 	// Before any pass reads the units' states.
@@ -42,6 +46,8 @@ var passes = []pass{
 	{name: "effects", run: (*diagnosis).modelPlatform},
 	// After connections and redundancy, which refute outages and add warnings. After effects, because a silent node may hurt users.
 	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
+	// After effects, which show whether users notice the loss.
+	{name: "standbys", run: (*diagnosis).skipLostStandbys},
 	// Last before collect, so that the passes above see only the causes that the judges have named.
 	{name: "bridges", run: (*diagnosis).bridgeUnselectedCauses},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.

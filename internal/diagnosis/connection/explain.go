@@ -27,6 +27,8 @@ type Run struct {
 // Explain modifies the outputs so that an isolated node or a broken connection is reported as one fault, and so that
 // no outage is concluded from it.
 func Explain(run Run) {
+	run.explainHungPrograms()
+
 	evidence := collectEvidence(run)
 	run.linkToWitnesses(evidence)
 

@@ -80,6 +80,10 @@ const (
 	Blocked Kind = "blocked"
 	// Stopped means that the service which should listen on the port has stopped. It stands for both TCP and UDP.
 	Stopped Kind = "stopped"
+	// Hung means that the port's program does not respond on its own node.
+	Hung Kind = "hung"
+	// SilentToConsul is like Hung, according to the node's Consul agent. Other nodes see that too, but it explains nothing.
+	SilentToConsul Kind = "silent to Consul"
 	// NotForwarded means that something listens on the port of the node's HAProxy, but clients reach no server through it.
 	NotForwarded Kind = "not forwarded"
 	// PartlyForwarded means that the node's HAProxy forwards the port to only some of the servers.

@@ -21,7 +21,20 @@ func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact,
 	if contact.State == peer.AcceptsButSilent {
 		failure = Slow.On(node).Mark(failure)
 	}
+	failure = MarkIfHung(failure, node, contact, append([]int{port}, otherPorts...)...)
 	return MarkIfUnreachable(failure.CausedBy(checks.PortRef(node, port, "tcp")), node, contact)
+}
+
+// MarkIfHung returns the failure of a service, marked as the reason for its silent ports if it is silent on its own node.
+func MarkIfHung(failure checks.Finding, node string, contact peer.Contact, ports ...int) checks.Finding {
+	if failure.Vantage != node || !contact.HasTimedOut() {
+		return failure
+	}
+
+	for _, port := range ports {
+		failure = Hung.OnPort(node, port).Mark(failure)
+	}
+	return failure
 }
 
 // MarkStopped returns the failure of a stopped service on the node as the cause of its closed ports.

@@ -48,6 +48,10 @@ const (
 	NeedsPostfixReload Trait = "needs a reload of Postfix"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
+	// GotNoResponse marks the failure of a port that is silent although its node is up, for which a firewall is blamed.
+	GotNoResponse Trait = "got no response"
+	// HasStandby marks a failed health check in Consul whose work another node does.
+	HasStandby Trait = "has a standby"
 	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.
 	OfServedCertificate Trait = "of a served certificate"
 	// ServesOwnCertificate and ServesOtherCertificate mark a request to the public name, by whose certificate it got.
@@ -103,4 +107,11 @@ type Obstacle struct {
 	// IsReportedHere is set if the finding is a warning about the obstacle, because the run may lack the obstacle's
 	// check. Otherwise the finding is a withdrawn promise.
 	IsReportedHere bool
+}
+
+// A Recovery belongs to a problem that rests only on a unit's past, such as a log line or a count of restarts.
+type Recovery struct {
+	Unit string
+	// Finding is the checks.Finding that replaces the problem if the unit works in its cluster. That package imports this one.
+	Finding any
 }

@@ -16,6 +16,7 @@ type content struct {
 	omission *Omission
 	reminder *Reminder
 	reserve  *Reserve
+	recovery *Recovery
 	headline Headline
 	reading  any
 
@@ -27,6 +28,7 @@ type content struct {
 	closedPorts     []int
 	lostSpares      []Spare
 	formerNames     []Name
+	crashLines      map[string][]string
 
 	occupiedBytes, diskBytes uint64
 
@@ -117,6 +119,18 @@ func (s Set) Reserve() *Reserve { return s.read().reserve }
 
 // SetReserve sets the free space that the finding warns about.
 func (s *Set) SetReserve(reserve Reserve) { s.detach().reserve = &reserve }
+
+// Recovery returns nil unless the finding rests only on a unit's past.
+func (s Set) Recovery() *Recovery { return s.read().recovery }
+
+// SetRecovery sets what holds if that unit works now.
+func (s *Set) SetRecovery(recovery Recovery) { s.detach().recovery = &recovery }
+
+// CrashLines returns, by unit, the errors with which programs of the probing node have just crashed.
+func (s Set) CrashLines() map[string][]string { return s.read().crashLines }
+
+// SetCrashLines sets those errors.
+func (s *Set) SetCrashLines(lines map[string][]string) { s.detach().crashLines = lines }
 
 // Headline returns the zero value unless the finding has a more specific headline than its check.
 func (s Set) Headline() Headline { return s.read().headline }

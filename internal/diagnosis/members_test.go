@@ -1,0 +1,45 @@
+package diagnosis
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
+)
+
+func TestOnlyAWorkingMemberOutranksItsPast(t *testing.T) {
+	for checkID, unit := range unitsByMemberCheck {
+		past := failure("a.restarts")
+		past.Marks.SetRecovery(mark.Recovery{Unit: unit, Finding: newFinding(checks.Warn, "a.restarts")})
+		statusBeside := func(member checks.Finding) checks.Status {
+			d := newDiagnosis(past, member)
+			d.acceptRecoveries()
+			return d.Outputs[0].Findings[0].Status
+		}
+
+		otherMember := newFinding(checks.Pass, checkID)
+		otherMember.Target = "svc2"
+
+		assert.Equal(t, checks.Warn, statusBeside(newFinding(checks.Pass, checkID)), unit)
+		assert.Equal(t, checks.Fail, statusBeside(newFinding(checks.Unknown, checkID)), unit)
+		assert.Equal(t, checks.Fail, statusBeside(failure(checkID)), unit)
+		assert.Equal(t, checks.Fail, statusBeside(otherMember), unit)
+	}
+}
+
+func TestTheFailuresOfAnyProgramQuoteItsCrash(t *testing.T) {
+	units := newFinding(checks.Pass, checks.ServicesUnitsID)
+	units.Marks.SetCrashLines(map[string][]string{"a": {"FATAL: reason"}})
+
+	port := failure("a.port")
+	port.Units = []string{"a"}
+	elsewhere := port
+	elsewhere.Target = "svc2"
+
+	d := newDiagnosis(units, port, elsewhere)
+	d.quoteCrashes()
+	assert.Equal(t, []string{"FATAL: reason"}, d.Outputs[0].Findings[1].ErrorLines)
+	assert.Empty(t, d.Outputs[0].Findings[2].ErrorLines)
+}
