@@ -99,7 +99,7 @@ func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 // withErrorLines returns the failure of a server that does not respond or replicate, with the errors that it has logged.
 func (d directoryState) withErrorLines(finding checks.Finding) checks.Finding {
 	if finding.Status == checks.Fail && (finding.Check == reachableCheck || finding.Check == replicationLinksCheck) {
-		finding.ErrorLines = d.localServers[finding.Target].ErrorLines.Shown()
+		finding.ErrorLines = d.localServers[finding.Target].LinesToQuote()
 	}
 	return finding
 }

@@ -59,7 +59,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []checks.Finding {
 	agentFinding, unusableReason := s.judgeAgent(witnesses)
 	if agentFinding.Status == checks.Fail {
-		agentFinding.ErrorLines = s.localServers[s.Vantage].ErrorLines.Shown()
+		agentFinding.ErrorLines = s.localServers[s.Vantage].LinesToQuote()
 	}
 	if unusableReason != "" {
 		return append([]checks.Finding{agentFinding}, s.findingsWithoutAgent(unusableReason)...)

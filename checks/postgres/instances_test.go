@@ -34,7 +34,7 @@ func hostWithoutServer(unit, state string, files map[string]string, lines ...str
 			return nil, syscall.ECONNREFUSED
 		}},
 		Run: func(_ context.Context, name string, args ...string) (string, error) {
-			if name == "journalctl" && args[1] == unit {
+			if name == "journalctl" && (args[1] == unit || args[1]+".service" == unit) {
 				return carbonio.NewestFirst(journal), nil
 			}
 			return "Id=" + unit + "\nLoadState=loaded\nActiveState=" + state + "\n", nil
@@ -80,4 +80,14 @@ func TestPatroniMemberShowsItsError(t *testing.T) {
 		assert.Equal(t, []string{want}, finding.ErrorLines)
 		assert.Equal(t, []string{"patroni"}, finding.Units)
 	}
+}
+
+func TestARestartedPatroniShowsWhyItHasCrashed(t *testing.T) {
+	const want = "CRITICAL: system ID mismatch, node svc1 belongs to a different cluster: 7710749343399671636 != 7710749343399671701"
+	host := hostWithoutServer(programs.Patroni.UnitFile(), "active\nNRestarts=1", nil,
+		"patroni[7]: 2026-01-02 10:00:00,101 "+want,
+		"systemd[1]: patroni.service: Failed with result 'exit-code'.",
+		"systemd[1]: Starting patroni.service...")
+
+	assert.Equal(t, []string{want}, observeServerFinding(t, twoDatabaseScope("svc1.example.com", true), host).ErrorLines)
 }

@@ -66,6 +66,10 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 		return unit.Name == programs.Patroni.UnitFile() && unit.Active == "active"
 	}) {
 		data.ErrorLines = errorlines.RecentFatal(ctx, host, source, fatalLinesPeriod)
+		if len(data.ErrorLines) == 0 {
+			node, _ := runstate.Read(ctx, host, programs.Patroni) // The lines only explain other findings.
+			data.ErrorLines = node.CrashLines(programs.Patroni)
+		}
 		return data, nil
 	}
 
