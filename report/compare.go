@@ -252,6 +252,8 @@ func (o checkSummary) hasOnlyPasses() bool { return o.hasPass && !o.hasProblem &
 
 func (o checkSummary) withResult(result Result) checkSummary {
 	switch {
+	case result.showsNoOutage: // It stands for a problem, and leaves no doubt about the other targets.
+		o.wasJudged, o.hasProblem = true, true
 	case result.Status == checks.Unknown, result.BlockedBy != nil, result.sawNothing:
 		o.hasUnknown = true
 		o.wasTooBusy = o.wasTooBusy || result.isTooBusy()

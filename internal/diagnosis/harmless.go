@@ -77,8 +77,8 @@ func (d *diagnosis) skipLesserClusterProblems() {
 	// The list grows while it is read, so that the causes of causes stay too. So does a link by which another check's failure folds.
 	for i := 0; i < len(urgent); i++ {
 		stays := func(finding *checks.Finding) bool {
-			isLink := mayExplain(urgent[i], finding) && d.explainsFailureOutsideClusters(finding)
-			return finding.Status == checks.Fail && (mayExplain(finding, urgent[i]) || isLink)
+			isLink := namesCause(finding, urgent[i]) && d.explainsFailureOutsideClusters(finding)
+			return finding.Status == checks.Fail && (namesCause(urgent[i], finding) || isLink)
 		}
 		urgent = append(urgent, xslices.Filter(lesser, stays)...)
 		lesser = slices.DeleteFunc(lesser, stays)
@@ -103,14 +103,9 @@ func skipLesserProblem(problem checks.Finding) checks.Finding {
 
 func (d *diagnosis) explainsFailureOutsideClusters(cause *checks.Finding) bool {
 	for finding := range judged.Findings(d.Outputs) {
-		if finding.Status == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) && mayExplain(cause, finding) {
+		if finding.Status == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) && namesCause(finding, cause) {
 			return true
 		}
 	}
 	return false
-}
-
-// mayExplain reports whether a problem names the other finding as a possible cause.
-func mayExplain(cause, problem *checks.Finding) bool {
-	return slices.ContainsFunc(fault.NamesOf(cause), func(name checks.FindingRef) bool { return slices.Contains(problem.Needs, name) })
 }

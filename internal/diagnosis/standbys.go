@@ -51,8 +51,7 @@ func (d *diagnosis) skipLostStandbys() {
 		}
 	}
 	for _, sign := range signs {
-		*sign = outages.LeaveToFullRun(*sign)
-		sign.Marks.Add(mark.ShowsNoOutage)
+		*sign = skipLesserProblem(*sign)
 	}
 }
 

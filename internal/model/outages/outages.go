@@ -11,7 +11,8 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// coreChecks report all of their problems. Stored runs are recognized by this list, so it must not grow.
+// coreChecks report all of their problems, except for the loss of a standby. Stored runs are recognized by this list, so it
+// must not grow.
 var coreChecks = []string{
 	checks.ServicesUnitsID, checks.ServicesPortsID, checkid.ServicesHealth,
 
