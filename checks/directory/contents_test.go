@@ -145,7 +145,7 @@ func TestEntryCountNamesTheServerThatIsMissingEntries(t *testing.T) {
 		for _, server := range state.Members {
 			server.StoresRootEntry = new(false)
 		}
-		state.comparedMasters = masters
+		state.comparisons = []contentsComparison{{Differing: 1, Masters: masters}}
 
 		finding := state.judgeEntryCounts()
 		require.Contains(t, finding.Message.String(), message)

@@ -14,8 +14,10 @@ var forwarding = failover.NewForwarding(failover.Route{
 	Port:      ldapPort,
 	Client:    platform.ComponentMailstore,
 	Section:   "ldap_service_back",
-	IsUsable:  func(server haproxy.Server) bool { return !server.IsOutOfService() },
+	IsUsable:  isInService,
 })
+
+func isInService(server haproxy.Server) bool { return !server.IsOutOfService() }
 
 // failoverNeeds returns what must work before a server can replace another for the clients on the probing node.
 // A server that lacks changes is no replacement, even if it responds.

@@ -24,18 +24,10 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	var clusters []checks.Cluster
 	isServerListComplete := knowsAllServers(scope, false)
 
-	var comparedMasters []masterContents
-	for result := range contentsProbe.Results(observations) {
-		if comparison, _ := result.Data(); comparison.Differing > 0 {
-			comparedMasters = comparison.Masters
-		}
-	}
-
 	localServers := localserver.ByNode(localServerProbe, observations)
 	states := buildDirectoryStates(scope, observations)
 	for _, state := range states {
 		state.localServers = localServers
-		state.comparedMasters = comparedMasters
 		isServerListComplete = isServerListComplete && state.knowsAllServers
 
 		stateFindings, stateClusters := state.judgeAllChecks()

@@ -149,7 +149,7 @@ func (c replicationConfig) unusedRIDs(count int) []int {
 }
 
 // startReplicationRemedy returns the commands that make a server replicate from the masters. Replication can delete the
-// entries that only this server has, so they export its entries first. The remedy is only advice if one of the masters
+// entries that only this server has, so they export both sides first. The remedy is only advice if one of the masters
 // may hold another directory.
 func (d directoryState) startReplicationRemedy(server *serverState, masters []*serverState) checks.Remedy {
 	node := server.Name
@@ -159,13 +159,14 @@ func (d directoryState) startReplicationRemedy(server *serverState, masters []*s
 				"describes. Otherwise replication would overwrite entries, so follow %s.", repairProcedure))
 	}
 
+	exportMasters := exportEntriesRemedy(masters)
 	if server.Replica {
 		// zmldapenablereplica refuses to run as any user but root.
-		return checks.Fixf("Export the entries of %s, and make it a replica of the master that its local configuration names.", node).
-			RunOn(node, "%s &&\n/opt/zextras/libexec/zmldapenablereplica", exportEntriesCommand)
+		return exportMasters.Then(checks.Fixf("Export the entries of %s, and make it a replica of the master that its local configuration names.", node).
+			RunOn(node, "%s &&\n/opt/zextras/libexec/zmldapenablereplica", exportEntriesCommand))
 	}
-	return checks.Fixf("Export the entries of %s, and add a replication agreement with %s.", node, cluster.NodeNames(masters)).
-		RunOn(node, "%s &&\n%s", exportEntriesCommand, safecmd.Chain(server.Config.addAgreementCommands(masters, shell.Command{})...))
+	return exportMasters.Then(checks.Fixf("Export the entries of %s, and add a replication agreement with %s.", node, cluster.NodeNames(masters)).
+		RunOn(node, "%s &&\n%s", exportEntriesCommand, safecmd.Chain(server.Config.addAgreementCommands(masters, shell.Command{})...)))
 }
 
 // addAgreementCommands returns the commands that add an agreement with each of the masters. Only the first gets

@@ -111,7 +111,7 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 	}
 	isComplete := func(master masterContents) bool { return master.Missing+master.Outdated == 0 }
 	if fullest, exists := comparison.findMaster(isComplete); exists && len(states) > 0 {
-		copyFullest = states[0].copyMasterRemedy(fullest.Name)
+		copyFullest = states[0].copyIfRightRemedy(fullest.Name)
 	}
 	remedy := differingEntriesRemedy(newServerStates(listLDAPServers(scope.Topology)), listDifferences, copyFullest)
 

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/multiline"
@@ -151,13 +152,33 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 		return finding
 	}
 
-	if master := soleMasterWithChanges(xslices.Filter(gaps, csnGap.isStuck)); master != nil {
+	master := soleMasterWithChanges(xslices.Filter(gaps, csnGap.isStuck))
+	if master != nil {
 		finding = d.markBrokenConnection(finding, server, master)
 	}
 	if isStuck && diverged != nil {
 		return finding.WithRemedy(d.divergenceRemedy(server, diverged))
 	}
+	if known := d.stateWithReadableConfig(server); master != nil && d.isListeningTo(known, master.Name) {
+		return d.explainUnsentChanges(finding, known, d.stateWithReadableConfig(master))
+	}
 	return finding.WithRemedy(showSyncreplLogRemedy(node))
+}
+
+// explainUnsentChanges adds the evidence and the remedy for a server that is connected to a master, but does not get its
+// changes. An access log that was full leaves this state, but so does a connection that has died unnoticed.
+func (d directoryState) explainUnsentChanges(finding checks.Finding, server, master *serverState) checks.Finding {
+	if server.hasFewerEntriesThan(master) {
+		finding = finding.WithEvidence("entries", "%d on %s, but %d on %s",
+			server.approximateEntryCount(), server.Name, master.approximateEntryCount(), master.Name)
+	}
+
+	readLogs := checks.Fixf(`Read the log on both servers. "MDB_MAP_FULL" or "No space left" on %s shows that its access log `+
+		"was full, and then waiting does not help.", master.Name)
+	return finding.WithRemedy(exportEntriesRemedy(d.respondingServers()).Then(
+		cluster.RunOnMembers(readLogs, []*serverState{master, server}, showSyncreplLogCommand).AsReadOnly(),
+		d.copyUnloggedChangesRemedy(master.Name, shell.Sentencef("the access log was full and now has room")),
+	))
 }
 
 // divergenceRemedy returns the remedy for two servers that each have changes that the other is missing. They usually

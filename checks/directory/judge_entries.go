@@ -76,7 +76,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Fail(d, directoryTarget,
 			"%s, although replication appears to be up to date", d.describeMissingEntries(fullest, incomplete)).
 			Want("the same number of entries").
-			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete), d.copyMasterRemedy(fullest.Name)))
+			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete), d.copyIfRightRemedy(fullest.Name)))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the LDAP entry counts cannot be compared because %s may be counting an internal entry",
@@ -96,7 +96,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 func (d directoryState) describeMissingEntries(fullest *serverState, incomplete []*serverState) checks.Text {
 	isExplained := xslices.All(incomplete, func(server *serverState) bool {
 		shortfall := fullest.approximateEntryCount() - server.approximateEntryCount()
-		return slices.ContainsFunc(d.comparedMasters, func(master masterContents) bool {
+		return slices.ContainsFunc(d.differingMasters(), func(master masterContents) bool {
 			return master.Name == server.Name && int64(master.Missing) >= shortfall
 		})
 	})
@@ -107,7 +107,7 @@ func (d directoryState) describeMissingEntries(fullest *serverState, incomplete 
 	}
 
 	var description checks.Text
-	for i, master := range xslices.Filter(d.comparedMasters, func(m masterContents) bool { return m.Missing > 0 }) {
+	for i, master := range xslices.Filter(d.differingMasters(), func(m masterContents) bool { return m.Missing > 0 }) {
 		clause := checks.Textf("%s is missing %s", master.Name, formatEntryCount(master.Missing))
 		if i > 0 {
 			clause = checks.Textf("%s and %s", description, clause)

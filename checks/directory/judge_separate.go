@@ -100,24 +100,25 @@ func (d directoryState) attributeToSeparations(findings []checks.Finding) {
 func (d directoryState) separationRemedy(s separation) checks.Remedy {
 	server, source := s.server, s.source()
 	joinCommands, canJoin := d.joinCommands(s)
+	exportBoth := exportEntriesRemedy([]*serverState{source, server})
 	checkAgain := checks.Fixf("Run the checks again when the copy is complete, which can take a few minutes.")
 
 	switch {
 	case canJoin && server.isEmpty() && len(joinCommands) > 0:
-		return checks.Fixf("Let %s, which is empty, copy the directory from %s.", server.Name, source.Name).
-			RunOn(server.Name, "%s", safecmd.Chain(joinCommands...)).
-			Then(checkAgain)
+		join := checks.Fixf("Let %s, which is empty, copy the directory from %s.", server.Name, source.Name).
+			RunOn(server.Name, "%s", safecmd.Chain(joinCommands...))
+		return exportBoth.Then(join, checkAgain)
 
 	case canJoin && s.isUnused():
 		commands := slices.Concat(d.emptyServerCommands(server), joinCommands)
-		return checks.Fixf("Empty %s, so that it copies the directory from %s. Change nothing on %[2]s. The commands "+
+		replace := checks.Fixf("Empty %s, so that it copies the directory from %s. Change nothing on %[2]s. The commands "+
 			"export the unused directory, and keep its database files.",
 			server.Name, source.Name).
-			RunOn(server.Name, "%s", safecmd.Chain(commands...)).
-			Then(checkAgain)
+			RunOn(server.Name, "%s", safecmd.Chain(commands...))
+		return exportEntriesRemedy([]*serverState{source}).Then(replace, checkAgain)
 
 	case s.isUnused():
-		return exportEntriesRemedy([]*serverState{source, server}).Then(
+		return exportBoth.Then(
 			checks.Fixf("Keep the data of %s, and replace that of %s. Follow %s.", source.Name, server.Name, repairProcedure))
 	}
 

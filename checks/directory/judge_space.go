@@ -1,7 +1,10 @@
 package directory
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
 )
 
@@ -10,6 +13,11 @@ const maxPagesPerChange = 16
 
 // isMainDatabase reports whether this is the database that holds Carbonio's entries. The other one is the access log.
 func (u databaseUsage) isMainDatabase() bool { return u.Suffix == "" }
+
+// isAccessLog reports whether one of the server's databases is Carbonio's access log.
+func (s *serverState) isAccessLog(database databaseUsage) bool {
+	return s.Suffix == "" && !database.isMainDatabase()
+}
 
 func (u databaseUsage) displayName() string {
 	if u.isMainDatabase() {
@@ -72,7 +80,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	warnPercent := databaseUsageWarnSetting.Value(d.scope)
 	var finding checks.Finding
 	switch {
-	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase() && server.Suffix == "":
+	case d.isDatabaseFull(fullest) && server.isAccessLog(fullest):
 		finding = databaseSpaceCheck.Fail(d, node,
 			"%s on %s is full, so changes made there are not reaching the other servers", fullest.displayName(), node)
 		finding = headline.Mark(finding, "an LDAP database is full", "LDAP has free space again")
@@ -90,7 +98,34 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	return finding.
 		Got("%s", evidence).
 		Want("less than %g%%", warnPercent).
-		WithRemedy(doubleDatabaseSizeRemedy(node, fullest))
+		WithRemedy(d.databaseSpaceRemedy(server, fullest))
+}
+
+// hasFullAccessLog reports whether the server cannot pass on the changes that it accepts.
+func (d directoryState) hasFullAccessLog(server *serverState) bool {
+	known := d.stateWithReadableConfig(server)
+	return known.Last != nil && slices.ContainsFunc(known.Last.Databases, func(database databaseUsage) bool {
+		return known.isAccessLog(database) && d.isDatabaseFull(database)
+	})
+}
+
+// databaseSpaceRemedy returns the steps that enlarge a database. If a full access log has already kept changes from
+// another server, they go on to copy the entries.
+func (d directoryState) databaseSpaceRemedy(server *serverState, database databaseUsage) checks.Remedy {
+	node := server.Name
+	enlarge := doubleDatabaseSizeRemedy(node, database)
+
+	lacksChanges := func(other *serverState) bool {
+		return other.hasReadableCSNs() && slices.ContainsFunc(d.findGaps(other, d.parseCSNs(server.First.CSNs)), csnGap.isStuck)
+	}
+	if d.hasFullAccessLog(server) && (slices.ContainsFunc(d.Members, lacksChanges) || len(d.differingMasters()) > 0) {
+		return exportEntriesRemedy(d.respondingServers()).
+			Then(enlarge, d.copyUnloggedChangesRemedy(node, shell.Sentencef("that has succeeded")))
+	}
+
+	return enlarge.Then(checks.Fixf(
+		"Run the checks again, because changes made while the database was full may be missing on other servers.").
+		InspectOn(node, "carbonio-check directory"))
 }
 
 // doubleDatabaseSizeRemedy returns the commands that double the maximum size of a database.
@@ -106,10 +141,7 @@ func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy
 	double := modifyConfigRemedy(checks.Fixf(
 		"Double the database's maximum size."+rootPasswordHint),
 		node, replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
-	checkAgain := checks.Fixf(
-		"Run the checks again, because changes made while the database was full may be missing on other servers.").
-		InspectOn(node, "carbonio-check directory")
-	return showDisk.Then(double, checkAgain)
+	return showDisk.Then(double)
 }
 
 // outOfSpaceCauses returns the findings which show that a server cannot store changes: a full disk or a full database.

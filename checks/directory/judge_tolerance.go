@@ -67,6 +67,11 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 
 	clusters := []checks.Cluster{newCluster(checkid.Directory, d.Members, readers)}
 	clusters[0].Statuses = xslices.Map(d.Members, d.statusOf)
+
+	// If writes may be failing already, the number of writable masters predicts nothing.
+	if len(d.findWriteRefusal(writers).masters) > 0 {
+		return clusters
+	}
 	if d.knowsWriters() && (len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes)) {
 		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
 	}
@@ -108,6 +113,8 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	masterCount := len(d.masters())
 	hasSpareReader := readers.AtLeast(2)
 	hasEnoughWriters := writers.AtLeast(min(2, masterCount))
+	refusal := d.findWriteRefusal(writers)
+	withFullLog := xslices.Filter(writers.Yes, d.hasFullAccessLog)
 
 	switch {
 	case !d.knowsAllServers:
@@ -123,6 +130,8 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 			"no LDAP master is accepting changes, so the directory is read-only")
 		finding = headline.Mark(finding, "LDAP is read-only", "LDAP accepts changes again")
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
+	case len(refusal.masters) > 0:
+		return d.reportWriteRefusal(refusal)
 	case hasSpareReader == cluster.No && d.countUsableFromAnyNode() > 1:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"%s can use only one LDAP server, although other nodes can use more", d.Vantage)
@@ -134,6 +143,9 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one LDAP server is usable, and losing it would stop Carbonio")
+	case len(withFullLog) > 0:
+		return failureToleranceCheck.Fail(d, directoryTarget,
+			"new LDAP changes on %s have no second copy, so a failover would lose them", formatNodes(withFullLog))
 	case hasEnoughWriters == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one LDAP master is writable, and losing it would make the directory read-only")
@@ -212,17 +224,23 @@ func (d directoryState) canServeReads(server *serverState) cluster.Tristate {
 // canAcceptWrites reports whether clients could use the master for writes.
 // If no node could read its configuration, a responding master is assumed to accept them.
 func (d directoryState) canAcceptWrites(master *serverState) cluster.Tristate {
-	known := d.stateWithReadableConfig(master)
-
-	// With a full database, a master either refuses changes or cannot pass them on.
-	hasFullDatabase := known.Last != nil && slices.ContainsFunc(known.Last.Databases, d.isDatabaseFull)
-	actsAsReplica := known.Config != nil && len(known.Config.Agreements) > 0 && !known.Config.MultiMaster
-	isRestricted := len(known.describeWriteRestrictions()) > 0
-
-	if master.isResponding() == cluster.Yes && (hasFullDatabase || actsAsReplica || isRestricted) {
+	if d.refusesWrites(master) {
 		return cluster.No
 	}
 	return d.canServeReads(master)
+}
+
+// refusesWrites reports whether the master responds, but is known to refuse changes. A full access log refuses none.
+func (d directoryState) refusesWrites(master *serverState) bool {
+	known := d.stateWithReadableConfig(master)
+
+	hasFullDatabase := known.Last != nil && slices.ContainsFunc(known.Last.Databases, func(database databaseUsage) bool {
+		return !known.isAccessLog(database) && d.isDatabaseFull(database)
+	})
+	actsAsReplica := known.Config != nil && len(known.Config.Agreements) > 0 && !known.Config.MultiMaster
+	isRestricted := len(known.describeWriteRestrictions()) > 0
+
+	return master.isResponding() == cluster.Yes && (hasFullDatabase || actsAsReplica || isRestricted)
 }
 
 // explainUnusableServer returns a failure that explains why a responding LDAP server cannot take over, and whether
@@ -230,7 +248,7 @@ func (d directoryState) canAcceptWrites(master *serverState) cluster.Tristate {
 // missing changes. Their regular findings may not exist, because the user may not have selected those checks, or they
 // may not apply to the probing node.
 func (d directoryState) explainUnusableServer(server *serverState) (checks.Finding, bool) {
-	isUnusable := d.canServeReads(server) == cluster.No || server.isMaster() && d.canAcceptWrites(server) == cluster.No
+	isUnusable := d.canServeReads(server) == cluster.No || server.isMaster() && (d.refusesWrites(server) || d.hasFullAccessLog(server))
 	if !isUnusable {
 		return checks.Finding{}, false
 	}

@@ -82,6 +82,9 @@ type masterContents struct {
 	Missing int `json:"missing,omitempty"`
 	// Outdated counts the entries of which another master has a newer version.
 	Outdated int `json:"outdated,omitempty"`
+	// Behind counts the entries of any age that were missing or outdated in the scan. They were not read again, so only
+	// a count of 0 proves anything. It is nil after a failed scan, and in observations of 0.7.0 and earlier.
+	Behind *int `json:"behind,omitempty"`
 }
 
 // An entryVersion is one entry in a master's scan. The zero value stands for a missing entry.
@@ -247,14 +250,25 @@ func (c *contentsComparer) readEachMaster(ctx context.Context, read func(i int, 
 // findDifferingEntries merges the sorted scans, counts their entries, and returns the first maxRereadEntries that differ.
 // It empties the scans.
 func (c *contentsComparer) findDifferingEntries(scans [][]entryVersion, cutoff time.Time) []differingEntry {
+	for i := range c.Masters {
+		c.Masters[i].Behind = new(0)
+	}
+
 	var differing []differingEntry
 	versions := make([]entryVersion, len(scans))
 	for {
 		uuid, found := takeNextEntry(scans, versions)
-		switch {
-		case !found:
+		if !found {
 			return differing
-		case newestVersion(versions).changedAt > cutoff.UnixMicro():
+		}
+
+		newest := newestVersion(versions)
+		for i, master := range c.Masters {
+			if versions[i] != newest {
+				*master.Behind++
+			}
+		}
+		if newest.changedAt > cutoff.UnixMicro() {
 			c.Recent++
 			continue
 		}

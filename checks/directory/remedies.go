@@ -1,8 +1,6 @@
 package directory
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
@@ -14,7 +12,6 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
-	"carbonio-check/internal/x/xslices"
 )
 
 var (
@@ -181,21 +178,6 @@ func exportEntriesRemedy(servers []*serverState) checks.Remedy {
 // entry that only one of them has may have been lost on the others, or deleted on purpose. copyFullest may be nil.
 func differingEntriesRemedy(servers []*serverState, listDifferences, copyFullest checks.Remedy) checks.Remedy {
 	return exportEntriesRemedy(servers).Then(listDifferences, copyFullest.Or(chooseServerAdvice))
-}
-
-// copyMasterRemedy returns the commented step that makes one of two servers a copy of the other, which must be a master.
-// Otherwise it returns nil. With more servers, all others must be empty before the first of them starts.
-func (d directoryState) copyMasterRemedy(source string) checks.Remedy {
-	others := xslices.Filter(d.Members, func(server *serverState) bool { return server.Name != source })
-	if len(others) != 1 || !d.knowsAllServers || !slices.Contains(cluster.NodeNames(d.masters()), source) {
-		return nil
-	}
-	server := others[0]
-
-	return checks.Fixf("If the entries of %s are right, make %s copy them, and change no account meanwhile. Whatever only %[2]s has "+
-		"then remains only in its export.", source, server.Name).
-		RunOn(server.Name, "%s", safecmd.Commented(exportEntriesCommand, d.startEmptyCommand(server))).
-		Then(checks.Fixf("Otherwise follow %s.", repairProcedure))
 }
 
 // startEmptyCommand returns the commands that put a server's databases aside, and start it without entries. The access

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -27,8 +28,10 @@ type directoryState struct {
 	knowsAllServers bool
 	// serversFromAllVantages holds the servers as observed from every node, including this one.
 	serversFromAllVantages []*serverState
-	// comparedMasters holds the result of comparing the masters' entries, if any node found a difference.
-	comparedMasters []masterContents
+	// comparisons holds every node's comparison of the masters' entries.
+	comparisons []contentsComparison
+	// preferredBackends holds, by node, the server to which the node's HAProxy forwards LDAP.
+	preferredBackends map[string]haproxy.Server
 	// localServers holds what the servers' nodes know about their own slapd.
 	localServers map[string]localserver.Data
 	// separations lists the servers that do not hold the same directory as the others.
@@ -45,7 +48,16 @@ func buildDirectoryStates(scope checks.Scope, observations checks.Observations) 
 		allServers = append(allServers, state.Members...)
 	}
 
+	var comparisons []contentsComparison
+	for result := range contentsProbe.Results(observations) {
+		comparison, _ := result.Data()
+		comparisons = append(comparisons, comparison)
+	}
+	preferredBackends := findPreferredBackends(observations)
+
 	for i := range states {
+		states[i].comparisons = comparisons
+		states[i].preferredBackends = preferredBackends
 		states[i].serversFromAllVantages = allServers
 		states[i].separations = states[i].findSeparations()
 	}
@@ -162,4 +174,14 @@ func (d directoryState) stateWithReadableConfig(server *serverState) *serverStat
 		}
 	}
 	return server
+}
+
+// differingMasters returns the result of comparing the masters' entries, if any node found a difference.
+func (d directoryState) differingMasters() []masterContents {
+	for _, comparison := range slices.Backward(d.comparisons) {
+		if comparison.Differing > 0 {
+			return comparison.Masters
+		}
+	}
+	return nil
 }
