@@ -38,6 +38,11 @@ func (b haproxyBackendNode) isUp() bool { return b.Status == "UP" }
 
 func (b haproxyBackendNode) lacksHealthCheck() bool { return b.Status == "no check" }
 
+// hasWrongHealthCheck reports whether the health check only opens a connection, or gets a reply that is not HTTP.
+func (b haproxyBackendNode) hasWrongHealthCheck() bool {
+	return b.LastCheck() == "L4OK" || b.LastCheck() == "L7RSP"
+}
+
 // receivesTraffic reports whether HAProxy forwards connections to the server.
 func (b haproxyBackendNode) receivesTraffic() bool { return b.isUp() || b.lacksHealthCheck() }
 
@@ -240,9 +245,11 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 func (c clusterState) judgePostgresRouting(
 	result haproxyResult, target string, backends []haproxyBackendNode,
 ) checks.Finding {
+	restoreHealthCheck := restoreHealthCheckRemedy(backends[0].Proxy)
 	if unchecked := xslices.Filter(backends, haproxyBackendNode.lacksHealthCheck); len(unchecked) > 0 {
 		return haproxyCheck.Fail(result, target, "HAProxy has no Patroni health check for %s, so it cannot identify the leader", formatNodes(unchecked)).
-			Want("check port %s", strconv.Itoa(patroniPort))
+			Want("check port %s", strconv.Itoa(patroniPort)).
+			WithRemedy(restoreHealthCheck)
 	}
 
 	upNodes := cluster.NodeNames(xslices.Filter(backends, haproxyBackendNode.isUp))
@@ -255,22 +262,28 @@ func (c clusterState) judgePostgresRouting(
 		for _, node := range c.nodesWith(platform.ComponentDatabase) {
 			remedy = remedy.InspectHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
 		}
+		if slices.ContainsFunc(backends, haproxyBackendNode.hasWrongHealthCheck) {
+			remedy = restoreHealthCheck
+		}
 
 		finding := haproxyCheck.Fail(result, target,
 			"HAProxy has marked every database node as down, so it cannot forward connections").
 			Want("the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget)).
 			WithRemedy(remedy)
-		if c.hasMemberWith(clusterMember.hasStatus) {
+		if leader, hasLeader := c.soleLeader(); hasLeader && leader.hasStatus() {
 			return finding
 		}
-		// Without any member's status, the leader is only unknown, and so cannot be the cause.
-		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.Members)
+		// While a member is silent, the leader may be only unknown, and then cannot be the cause.
+		return cluster.CausedByMembers(c.addLostDCSCauses(finding), memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 	}
 	if len(upNodes) > 1 {
 		finding := haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes (%s)", listNames(upNodes)).
 			Want("only the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget))
+		if len(c.groupByLeadership().Yes) < 2 {
+			finding = finding.WithRemedy(restoreHealthCheck)
+		}
 		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}
 
@@ -288,6 +301,9 @@ func (c clusterState) judgePostgresRouting(
 		}
 		finding := haproxyCheck.Fail(result, target, "HAProxy is forwarding port 5432 to %s, but the leader is %s", upNode, leader.Node()).
 			Want("%s marked as up", leader.Node())
+		if slices.ContainsFunc(backends, haproxyBackendNode.hasWrongHealthCheck) {
+			finding = finding.WithRemedy(restoreHealthCheck)
+		}
 		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}
 	return haproxyCheck.Pass(result, target, "HAProxy is forwarding to the PostgreSQL leader, %s", upNode)
@@ -356,4 +372,12 @@ func addLDAPServersRemedy(missing []string, known haproxyBackendNode) checks.Rem
 		known.Proxy, cluster.HAProxyConfigPath, formatNames(missing)).
 		Then(checks.Fixf("Validate the configuration, and reload HAProxy.").
 			RunHere("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
+}
+
+// restoreHealthCheckRemedy returns the advice to give a section of haproxy.cfg the playbook's health check.
+func restoreHealthCheckRemedy(section string) checks.Remedy {
+	return checks.Fixf(`Restore the health check that finds the leader. The section %s of %s needs the lines "option httpchk" and `+
+		`"http-check expect status 200", and "check port 8008" on each server line.`, section, cluster.HAProxyConfigPath).
+		Then(checks.Fixf("Validate the configuration, and restart HAProxy. A reload would leave open connections on a replica.").
+			RunHere("haproxy -c -f %s && systemctl restart haproxy", cluster.HAProxyConfigPath))
 }
