@@ -45,8 +45,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	}
 
 	if recent := c.recentFailovers(history); len(recent) > 0 {
-		finding := timelineCheck.Warn(c.provenance, clusterTarget,
-			"the PostgreSQL leader has changed %s in the last 24 hours", c.formatFailoverCount(len(recent), history)).
+		finding := c.warnOfFailovers(recent, history).
 			Got("%s", describeFailovers(recent[max(0, len(recent)-maxItemsInMessage):])).
 			Want("no change of leader, except for a planned switchover")
 		finding.Marks.Add(mark.Event)
@@ -65,6 +64,21 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	return timelineCheck.Pass(c.provenance, clusterTarget,
 		"the PostgreSQL leader is on the newest timeline (%s) and has not changed in the last 24 hours%s",
 		newestText, c.missingStatusSuffix())
+}
+
+// warnOfFailovers returns the warning for recent failovers. The history does not name the leader of the first timeline,
+// so the member that ended that timeline may have succeeded itself.
+func (c clusterState) warnOfFailovers(recent, history []failoverEvent) checks.Finding {
+	count := c.formatFailoverCount(len(recent), history)
+	switch includesFirst := recent[0].endedTimeline == 1; {
+	case includesFirst && len(recent) == 1:
+		finding := timelineCheck.Warn(c.provenance, clusterTarget,
+			"PostgreSQL has elected a leader in the last 24 hours, after a failover or a restart")
+		return headline.Mark(finding, "PostgreSQL has elected a leader", "PostgreSQL's leader is stable again")
+	case includesFirst:
+		count = checks.Amount("at least " + english.Times(len(recent)-1))
+	}
+	return timelineCheck.Warn(c.provenance, clusterTarget, "the PostgreSQL leader has changed %s in the last 24 hours", count)
 }
 
 // compareTimelinesRemedy returns the commands that show the failover history and each member's timeline on disk.
