@@ -75,6 +75,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	}
 	findings = append(findings, skipUnjudgedHAProxies(scope, findings)...)
 
+	leaveOutageToWritesCheck(scope, findings)
 	instances.addErrorLines(findings)
 	standbyPort.Verify(observations, findings, clusters)
 	forwarding.Verify(scope, observations, findings, clusters)

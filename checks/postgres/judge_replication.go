@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -277,4 +278,21 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Inspect("%s", listMembersCommand))
 	warning = headline.Mark(warning, "PostgreSQL has no synchronous replica", "PostgreSQL has a synchronous replica again")
 	return []checks.Finding{warning}
+}
+
+// leaveOutageToWritesCheck modifies the findings so that hanging commits are one outage. Patroni's view stands in for
+// postgres.writes only in a run in which that check has not seen them.
+func leaveOutageToWritesCheck(scope checks.Scope, findings []checks.Finding) {
+	isReported := scope.IsSelected(writesCheck.ID) && slices.ContainsFunc(findings, func(finding checks.Finding) bool {
+		return finding.Check == writesCheck && finding.Stopped
+	})
+	if !isReported {
+		return
+	}
+
+	for i, finding := range findings {
+		if finding.Check == replicasCheck && finding.Target == clusterTarget {
+			findings[i].Stopped = false
+		}
+	}
 }

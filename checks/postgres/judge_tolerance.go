@@ -243,6 +243,9 @@ func (c clusterState) judgeFailureTolerance(
 
 	var failure checks.Finding
 	switch {
+	case c.areCommitsBlocked() && c.scope.IsSelected(replicasCheck.ID):
+		// That check already reports the hanging commits.
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget, "PostgreSQL has no synchronous replica that can take over")
 	case c.areCommitsBlocked():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"all PostgreSQL writes are stuck waiting for a synchronous standby")
