@@ -91,3 +91,26 @@ func TestARestartedPatroniShowsWhyItHasCrashed(t *testing.T) {
 
 	assert.Equal(t, []string{want}, observeServerFinding(t, twoDatabaseScope("svc1.example.com", true), host).ErrorLines)
 }
+
+// The lines are those of Patroni 3.0.2.
+func TestRejectedConsulTokenIsExplained(t *testing.T) {
+	const node = "svc1.example.com"
+	host := hostWithoutServer(programs.Patroni.UnitFile(), "active", nil,
+		"patroni[7]: 2026-01-02 10:00:00,101 ERROR: get_cluster",
+		"patroni[7]: Traceback (most recent call last):",
+		"patroni[7]: consul.base.ACLPermissionDenied: rpc error making call: ACL not found",
+		"patroni[7]: 2026-01-02 10:00:00,102 ERROR: Error communicating with DCS")
+	data, err := observeInstances(t.Context(), host, parameterlessTarget{})
+	require.NoError(t, err)
+
+	testCase := readCase(t, "real-store-lost")
+	for _, state := range buildClusterStates(testCase.Scope, checks.NewObservations(testCase.Seen)) {
+		state.instances = instancesByNode{node: data}
+
+		finding := state.judgeDCSAccess(state.Members[0])
+		assert.Equal(t, []string{"consul.base.ACLPermissionDenied: ACL not found"}, finding.ErrorLines)
+		assert.Contains(t, finding.Message.String(), "Consul rejects its token")
+		assert.Contains(t, finding.Remedy.String(), "Set consul.token")
+		assert.Empty(t, state.judgeDCSAccess(state.Members[1]).ErrorLines)
+	}
+}

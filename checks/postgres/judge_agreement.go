@@ -247,8 +247,12 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			Got("%s", evidence)
 	}
 
-	return failure.
+	failure = failure.
 		Got("%s", evidence).
 		Want("contact with %s in the last %v, and one member that holds the leader lock", c.dcsName(), c.lockTTL()).
 		WithRemedy(c.lostDCSRemedy(node))
+	if c.hasLostDCS(member) {
+		return c.instances[node].explainLostConsul(node, failure)
+	}
+	return failure
 }

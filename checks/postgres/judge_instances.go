@@ -69,6 +69,17 @@ func (d instancesData) lastConnectionError() string {
 	return ""
 }
 
+// explainLostConsul returns the failure of a Patroni that cannot use Consul, with its reason if the node knows it.
+func (d instancesData) explainLostConsul(node string, failure checks.Finding) checks.Finding {
+	failure.ErrorLines = d.Consul.ErrorLines.Shown()
+	if !slices.ContainsFunc(failure.ErrorLines, func(line string) bool { return strings.Contains(line, "ACLPermissionDenied") }) {
+		return failure
+	}
+
+	failure.Message = checks.Textf("Patroni on %s cannot use the leader lock, because Consul rejects its token", node)
+	return failure.WithRemedy(replaceConsulTokenRemedy(node))
+}
+
 // explainDownServer returns the failure of a PostgreSQL without Patroni, with its reason if the node knows it.
 func (d instancesData) explainDownServer(node string, failure checks.Finding) checks.Finding {
 	registered := xslices.Filter(d.Instances, func(i instance) bool { return i.Name != "" })

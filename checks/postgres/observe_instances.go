@@ -6,18 +6,22 @@ import (
 	"context"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/read/runstate"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
 const (
-	maxInstances = 16
+	maxInstances      = 16
+	maxJournalEntries = 1000
 	// fatalLinesPeriod is enough for a lasting fault, because Patroni and a replica retry every few seconds.
 	fatalLinesPeriod = 2 * time.Minute
 )
@@ -30,6 +34,10 @@ type instancesData struct {
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 	// PortHolder is the program that listens on PostgreSQL's port while the unit has failed.
 	PortHolder string `json:"port_holder,omitempty"`
+	// Consul holds the last error that a running Patroni got from Consul.
+	Consul struct {
+		ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	} `json:"consul,omitzero"`
 }
 
 // An instance is a server with its data directory, which PostgreSQL calls a cluster.
@@ -70,6 +78,7 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 			node, _ := runstate.Read(ctx, host, programs.Patroni) // The lines only explain other findings.
 			data.ErrorLines = node.CrashLines(programs.Patroni)
 		}
+		data.Consul.ErrorLines = readLastConsulError(ctx, host)
 		return data, nil
 	}
 
@@ -81,6 +90,25 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 		data.PortHolder = haproxyPortOwners(listeners)[postgresPort]
 	}
 	return data, nil
+}
+
+// consulErrorPattern matches the exceptions of Patroni's client for Consul. Patroni's own errors around them give no reason,
+// and its journal also has those of PostgreSQL, which may quote users.
+var consulErrorPattern = lazyregexp.New(`^(?:consul|patroni\.dcs\.consul|urllib3\.exceptions)\.[\w.]+: `)
+
+// readLastConsulError returns the reason for Patroni's last failed request to Consul, if there was one lately.
+func readLastConsulError(ctx context.Context, host checks.Host) errorlines.Lines {
+	query := journal.Query{Unit: programs.Patroni.UnitFile(), Period: fatalLinesPeriod, MaxEntries: maxJournalEntries}
+	excerpt, _ := journal.Read(ctx, host, query) // The error only explains a finding.
+
+	for _, entry := range slices.Backward(excerpt.Entries) {
+		// Patroni wraps each reason in a ConsulError with a fixed text.
+		if line := entry.Message(); consulErrorPattern.MatchString(line) && !strings.Contains(line, ".ConsulError: ") {
+			// Each agent that forwards the request adds these words, so the members' lines would differ.
+			return errorlines.Last(ctx, host, []string{strings.ReplaceAll(line, "rpc error making call: ", "")})
+		}
+	}
+	return nil
 }
 
 // isFailedServerUnit reports whether a unit has failed that should serve PostgreSQL's port.

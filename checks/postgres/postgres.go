@@ -300,7 +300,7 @@ var leaderLockCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbeList,
+	Probes:     []checks.AnyProbe{patroniProbe, instancesProbe},
 }
 
 var leaderCheck = &checks.Check{

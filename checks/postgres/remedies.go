@@ -138,6 +138,14 @@ func (c clusterState) diagnoseTransferRemedy(replica, leader string) checks.Reme
 		Then(showJournalRemedy(replica))
 }
 
+// replaceConsulTokenRemedy returns the remedy for a member whose token Consul rejects. A person chooses the new token.
+func replaceConsulTokenRemedy(node string) checks.Remedy {
+	return checks.Fixf("Set consul.token in %s to a valid Consul token. If Patroni has none of its own, this command prints the "+
+		"administration token. It prompts for the cluster credential password.", patroniConfigPath).
+		InspectOn(node, "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg |\n  tar xOf - consul-acl-secret.json | jq .SecretID -r").
+		Then(checks.Fixf("Then reload Patroni.").RunOn(node, "systemctl reload patroni"))
+}
+
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.
 func releaseLockRemedy(node string) checks.Remedy {
 	return showJournalAndDiskRemedy(node).Then(checks.Fixf(
