@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxPagesPerChange is the most database pages that one change may need.
@@ -113,23 +114,28 @@ func (d directoryState) hasFullAccessLog(server *serverState) bool {
 // another server, they go on to copy the entries.
 func (d directoryState) databaseSpaceRemedy(server *serverState, database databaseUsage) checks.Remedy {
 	node := server.Name
-	enlarge := doubleDatabaseSizeRemedy(node, database)
+	showDisk := checks.Fixf("Check that the disk has enough space for a larger database.").InspectOn(node, "df -h /opt/zextras/data/ldap")
+	double := doubleDatabaseSizeCommand(database)
 
 	lacksChanges := func(other *serverState) bool {
 		return other.hasReadableCSNs() && slices.ContainsFunc(d.findGaps(other, d.parseCSNs(server.First.CSNs)), csnGap.isStuck)
 	}
 	if d.hasFullAccessLog(server) && (slices.ContainsFunc(d.Members, lacksChanges) || len(d.differingMasters()) > 0) {
-		return exportEntriesRemedy(d.respondingServers()).
-			Then(enlarge, d.copyUnloggedChangesRemedy(node, shell.Sentencef("that has succeeded")))
+		others := xslices.Filter(d.respondingServers(), func(other *serverState) bool { return other != server })
+		enlarge := checks.Fixf("Export this server too, and double the database's maximum size."+rootPasswordHint).
+			RunOn(node, "%s &&\n%s", exportEntriesCommand, double)
+		return exportEntriesRemedy(others).
+			Then(showDisk, enlarge, d.copyUnloggedChangesRemedy(node, shell.Sentencef("that has succeeded")))
 	}
 
-	return enlarge.Then(checks.Fixf(
+	enlarge := checks.Fixf("Double the database's maximum size."+rootPasswordHint).RunOn(node, "%s", double)
+	return showDisk.Then(enlarge, checks.Fixf(
 		"Run the checks again, because changes made while the database was full may be missing on other servers.").
 		InspectOn(node, "carbonio-check directory"))
 }
 
-// doubleDatabaseSizeRemedy returns the commands that double the maximum size of a database.
-func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy {
+// doubleDatabaseSizeCommand returns the command that doubles the maximum size of a database.
+func doubleDatabaseSizeCommand(database databaseUsage) shell.Command {
 	const pageBytes = 4096
 
 	dn := accessLogDatabaseDN
@@ -137,11 +143,7 @@ func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy
 		dn = mainDatabaseDN
 	}
 
-	showDisk := checks.Fixf("Check that the disk has enough space for a larger database.").InspectOn(node, "df -h /opt/zextras/data/ldap")
-	double := modifyConfigRemedy(checks.Fixf(
-		"Double the database's maximum size."+rootPasswordHint),
-		node, replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
-	return showDisk.Then(double)
+	return modifyConfigCommand(replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
 }
 
 // outOfSpaceCauses returns the findings which show that a server cannot store changes: a full disk or a full database.

@@ -72,10 +72,12 @@ func TestCopyNeedsProof(t *testing.T) {
 
 func assertExportsBothFirst(t *testing.T, remedy checks.Remedy) {
 	t.Helper()
-	require.GreaterOrEqual(t, len(remedy), 2)
-	for i, node := range []string{"a", "b"} {
-		assert.Equal(t, node, remedy[i].Node)
-		assert.Contains(t, remedy[i].Run, "zmslapcat")
+	steps := slices.DeleteFunc(slices.Clone(remedy), func(step checks.Step) bool { return step.ReadOnly })
+	require.GreaterOrEqual(t, len(steps), 2)
+
+	assert.ElementsMatch(t, []string{"a", "b"}, []string{steps[0].Node, steps[1].Node})
+	for _, step := range steps[:2] {
+		assert.Contains(t, step.Run, "zmslapcat")
 	}
 }
 
