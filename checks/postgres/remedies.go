@@ -142,7 +142,7 @@ func (c clusterState) diagnoseTransferRemedy(replica, leader string) checks.Reme
 func replaceConsulTokenRemedy(node string) checks.Remedy {
 	return checks.Fixf("Set consul.token in %s to a valid Consul token. If Patroni has none of its own, this command prints the "+
 		"administration token. It prompts for the cluster credential password.", patroniConfigPath).
-		InspectOn(node, "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg |\n  tar xOf - consul-acl-secret.json | jq .SecretID -r").
+		RunOn(node, "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg |\n  tar xOf - consul-acl-secret.json | jq .SecretID -r").
 		Then(checks.Fixf("Then reload Patroni.").RunOn(node, "systemctl reload patroni"))
 }
 
