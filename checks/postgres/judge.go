@@ -26,6 +26,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	writable := slices.ContainsFunc(allStates, clusterState.acceptsWrites) &&
 		!slices.ContainsFunc(allStates, clusterState.leaderRefusesWrites)
 	isOutageRefuted := func(*checks.Check) bool { return writable }
+	isSplit := slices.ContainsFunc(allStates, func(state clusterState) bool { return len(state.groupByLeadership().Yes) > 1 })
 
 	instances := findInstances(observations)
 	expectedDatabases := findExpectedDatabases(scope, observations)
@@ -35,6 +36,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		state := states[vantage]
 		state.scope, state.instances = scope, instances
 		state.expectedDatabases = expectedDatabases
+		state.isSplit = isSplit
 		return state
 	}
 

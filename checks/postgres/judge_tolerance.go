@@ -179,7 +179,7 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 	// While the leader is uncertain, it is also uncertain which members could take over.
 	leaders := c.groupByLeadership()
 	mayHaveSecondLeader := leaders.ExactlyOne() != cluster.Yes
-	if len(leaders.Yes) != 1 || mayHaveSecondLeader && cluster.Survives(service, 1) == cluster.Yes {
+	if len(leaders.Yes) != 1 || c.isSplit || mayHaveSecondLeader && cluster.Survives(service, 1) == cluster.Yes {
 		service.Able = nil
 		service.Unseen = service.Members
 	} else {
@@ -233,7 +233,7 @@ func (c clusterState) judgeFailureTolerance(
 		return c.Unknown(failureToleranceCheck, "no Patroni member reported its status")
 	}
 	leaders := c.groupByLeadership()
-	if len(leaders.Yes) != 1 {
+	if len(leaders.Yes) != 1 || c.isSplit {
 		return c.Unknown(failureToleranceCheck, "redundancy is unknown because %s", c.describeLeaderProblem()).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}

@@ -81,6 +81,8 @@ type clusterState struct {
 	expectedDatabases []expectedDatabase
 	// instances holds what the database nodes have found out about their own servers.
 	instances instancesByNode
+	// isSplit is set if any node has seen several leaders. Only its own node may see a primary whose Patroni is silent.
+	isSplit bool
 	cluster.View[clusterMember]
 	scope checks.Scope
 	// provenance records where and when the data behind cluster-wide findings was observed.
