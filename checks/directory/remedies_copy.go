@@ -44,14 +44,16 @@ func (d directoryState) copyIfRightRemedy(source string) checks.Remedy {
 // copyUnloggedChangesRemedy is like copyMasterRemedy, for changes that are missing from the source's access log. It
 // refers to the manual if the copy is not known to be safe.
 func (d directoryState) copyUnloggedChangesRemedy(source string, condition shell.Command) checks.Remedy {
+	copyMaster := d.copyMasterRemedy(source, condition)
+	if copyMaster == nil {
+		return checks.Fixf("If %s, follow %s, because the missing changes are not sent later.", condition, repairProcedure)
+	}
+
 	// The source turns away a server that is ahead of its access log, with error 53, until it has logged another change.
 	logChange := checks.Fixf("After the copy, rewrite one value to resume replication."+rootPasswordHint).
 		RunOn(source, "%s", safecmd.Commented(shell.Commandf(
 			`printf '%%s\n' 'dn: cn=zimbra' 'changetype: modify' 'replace: cn' 'cn: zimbra' |`+"\n  %s", socketClientCommand("ldapmodify"))))
-
-	return d.copyMasterRemedy(source, condition).
-		Or(checks.Fixf("If %s, follow %s, because the missing changes are not sent later.", condition, repairProcedure)).
-		Then(logChange)
+	return copyMaster.Then(logChange)
 }
 
 // isListeningTo reports whether the server was connected to the named provider, and waiting for its changes, both at the
