@@ -108,12 +108,13 @@ func (r Report) listDownMembers(ended []Change) []news.DownMember {
 	var failures []*Result
 	for result := range xslices.Pointers(r.Findings) {
 		hasFailed := result.foldedStatus() == checks.Fail || result.hidesFailure
-		isOfMember := slices.Contains(lost, result.Target) || slices.Contains(subjects, result.Subject()) && slices.Contains(nodes, result.Target)
-		if hasFailed && isOfMember && outages.IsClusterCheck(result.Check) {
-			failures = append(failures, result)
+		if !hasFailed || !outages.IsClusterCheck(result.Check) {
+			continue
 		}
-		if hasFailed && result.Check == checks.NetworkPingID {
-			isSilent[result.Target] = true
+
+		isSilent[result.Target] = isSilent[result.Target] || result.moduleDefinition().ChecksPaths
+		if slices.Contains(lost, result.Target) || slices.Contains(subjects, result.Subject()) && slices.Contains(nodes, result.Target) {
+			failures = append(failures, result)
 		}
 	}
 

@@ -58,9 +58,8 @@ func (d directoryState) findWriteRefusal(writers cluster.PollResult[*serverState
 		return writeRefusal{}
 	}
 
-	// Without HAProxy, clients use the first master that responds. Only an inventory gives their order.
-	first := cluster.Poll(d.masters(), (*serverState).isResponding).Yes[0]
-	mayBeUsed := len(d.preferredBackends) == 0 && (d.scope.Topology.Inventory == nil || first == refusing[0])
+	// Without HAProxy, each client has its own order of the masters.
+	mayBeUsed := len(d.preferredBackends) == 0
 
 	var used, clients []string
 	for client, backend := range d.preferredBackends {

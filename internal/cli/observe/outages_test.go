@@ -98,7 +98,7 @@ func TestOutagesOnTheDemo(t *testing.T) {
 					assertNoContradiction(t, judgeOnHost(t, p.Host(node), unconfined, slices.Concat(names, listAllClusterChecks())), reduced)
 
 					seesLeader := slices.ContainsFunc(reduced.Findings, func(finding checks.Finding) bool { return finding.Check.ID == checks.MeshLeaderID })
-					assert.Equal(t, strings.HasPrefix(node, "svc"), seesLeader, node)
+					assert.True(t, seesLeader, node)
 					if !options.Broken {
 						assert.Equal(t, runner.VerdictPassed, reduced.Verdict, node)
 					}
