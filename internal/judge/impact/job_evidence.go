@@ -134,6 +134,8 @@ func (j jobOnNode) addSilence() {
 	for _, ping := range e.failures(checks.PingRef(j.node)) {
 		switch {
 		case ping.Vantage != j.node && e.isReachable(j.node):
+		case j.role.hasOwnUsers && fault.BrokenPath.IsShownBy(ping) && len(j.model.placesOf(ping.Vantage, j.callers)) == 0:
+			// The mailstore is running, and its users do not come through the probing node.
 		case e.isIsolated(ping.Vantage), e.hasOtherCause(ping):
 			j.doubt(ping, name+" could not be reached")
 		default:
