@@ -131,7 +131,9 @@ func (r Run) WithChangesUndelivered(previous Run) Run {
 	var untold []Problem
 	isUntold := map[string]bool{}
 	for _, problem := range r.Problems {
-		matters := problem.Status == checks.Fail || problem.News.Harm != news.Harmless || problem.News.IsEvent
+		// A standby that has lost its network doubts every service, and cannot send that. Its return is no news.
+		isMereDoubt := r.OnlyOutages && problem.News.MayHarm
+		matters := problem.Status == checks.Fail && !isMereDoubt || problem.News.Harm != news.Harmless || problem.News.IsEvent
 		if problem.isOpen() && !problem.Course.IsEndTold && matters && !isKnown[problem.Key()] {
 			problem.follow(problem.stateAt(r.Started), eventUndelivered)
 			untold = append(untold, problem)

@@ -21,6 +21,9 @@ func (c comparison) reportByIncident() {
 		}
 	}
 	c.attachToNewCauses()
+	if c.rules.OnlyHarm {
+		c.attachToKnownOutages()
+	}
 	c.postponeAftermath()
 	c.silenceSecondaryProblems()
 	c.showOutlivingProblems()
@@ -55,6 +58,27 @@ func (c comparison) attachToNewCauses() {
 		if isTold && cause.tell == report.ChangeNew {
 			cause.isKnownByIncident = true
 			cause.problem.Since, cause.problem.Reported = symptom.Since, symptom.Reported
+		}
+	}
+}
+
+// attachToKnownOutages moves each new cause of a stopped cluster to the entry under which that outage was reported. A cluster
+// without a quorum does not always say which members it has lost.
+func (c comparison) attachToKnownOutages() {
+	known := map[string]*Problem{}
+	for _, update := range c.updates {
+		if update.current != nil && update.current.News.Cluster != nil && !update.isShown() {
+			known[update.current.Entry] = &update.problem
+		}
+	}
+
+	for _, update := range c.updates {
+		if update.tell != report.ChangeNew || update.stored.isActive() {
+			continue
+		}
+		if outage := known[update.current.Entry]; outage != nil && !update.current.News.Harm.Exceeds(outage.News.Harm) {
+			update.isKnownByIncident = true
+			update.problem.Entry, update.problem.Since, update.problem.Reported = outage.Entry, outage.Since, outage.Reported
 		}
 	}
 }

@@ -93,6 +93,9 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
 		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)
+
+		// The member list may need a leader too, which checks the token.
+		finding = finding.CausedBy(xslices.Map(cluster.NodeNames(working.Unseen), checks.PingRef)...)
 	}
 
 	// Gossip takes a while to notice a stopped server, and never notices a broken link between two. Such a link makes one
