@@ -94,6 +94,10 @@ var (
 		Timeout: agentTimeout,
 		Targets: agentTargets,
 		Observe: observeAgent,
+		// Other requests hang without a leader, which a busy node must not take for its own slowness.
+		Certain: func(report agentReport) bool {
+			return report.Contact.State == "" && report.Leader == apiReply[string]{}
+		},
 	}
 	// replicationProbe is optional, because only nodes with the administration token can run it.
 	replicationProbe = &checks.Probe[agentParams, replicationReport]{

@@ -144,3 +144,11 @@ func TestObserveServicesHiddenFromBothTokens(t *testing.T) {
 	report, _ = observeFakeConsul(t, &fakeConsul{bodies: nodeChecksOnly}, configuredToken)
 	require.Equal(t, 1, report.Services.Value.Count, "a mesh that has no service yet")
 }
+
+func TestOnlyTheAnswerThatThereIsNoLeaderHoldsOnABusyNode(t *testing.T) {
+	timeout := checks.ProbeError{Code: checks.CodeTimeout}
+
+	require.True(t, agentProbe.Certain(agentReport{Members: apiReply[[]gossipMember]{Err: timeout}}))
+	require.False(t, agentProbe.Certain(agentReport{Leader: apiReply[string]{Err: timeout}}))
+	require.False(t, agentProbe.Certain(agentReport{Contact: peer.Contact{State: peer.AcceptsButSilent}}))
+}
