@@ -67,7 +67,7 @@ func (c comparison) attachToNewCauses() {
 func (c comparison) attachToKnownOutages() {
 	known := map[string]*Problem{}
 	for _, update := range c.updates {
-		if update.current != nil && update.current.News.Cluster != nil && !update.isShown() {
+		if update.current != nil && update.current.News.Cluster != nil && update.stored.isOpen() && !update.isShown() {
 			known[update.current.Entry] = &update.problem
 		}
 	}

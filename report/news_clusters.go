@@ -26,23 +26,30 @@ func (r Report) isClusterOutage(problem Result) bool {
 	return problem.isStoppedOrSplit() && outages.IsClusterCheck(problem.Check) && r.Run.Scenario != checks.SingleServer
 }
 
-// clusterOutageOf returns [news.Facts.Cluster] for a problem.
-func (r Report) clusterOutageOf(member incident.Member, nodes nodeNameSet) *news.ClusterOutage {
-	problem := r.Findings[member.Finding]
-	if !r.isClusterOutage(problem) {
+// describeClusterOutages returns [news.Facts.Cluster] for those problems of an incident that have it, by their index.
+func (r Report) describeClusterOutages(listed incident.Incident) map[int]*news.ClusterOutage {
+	stopped := r.listClusterOutages(listed)
+	if len(stopped) == 0 {
 		return nil
 	}
 
-	var members []string
-	if len(member.Causes) == 0 {
-		members = nodes.namedIn(problem.Message)
-	}
-	for cause := range xslices.Pointers(r.Findings) {
-		if cause.hasProblemStatus() && slices.Contains(member.Causes, incident.Ref(cause.ref())) {
-			members = append(members, cause.nodesAtFault(nodes)...)
+	nodes := newNodeNameSet(r.AllNodeNames())
+	atFault := map[Ref][]string{}
+	for result := range xslices.Pointers(r.Findings) {
+		if result.hasProblemStatus() {
+			atFault[result.ref()] = cluster.Union(atFault[result.ref()], result.nodesAtFault(nodes))
 		}
 	}
-	return &news.ClusterOutage{Members: xslices.SortedUnique(members)}
+
+	described := map[int]*news.ClusterOutage{}
+	for _, outage := range stopped {
+		members := slices.Concat(xslices.Map(outage.Causes, func(cause incident.Ref) []string { return atFault[Ref(cause)] })...)
+		if len(outage.Causes) == 0 {
+			members = nodes.namedIn(r.Findings[outage.Finding].Message)
+		}
+		described[outage.Finding] = &news.ClusterOutage{Members: xslices.SortedUnique(members)}
+	}
+	return described
 }
 
 // listClusterOutages returns the problems of an incident that say that a cluster has stopped or is split.
@@ -74,7 +81,7 @@ func (r Report) withClusterOutage(item news.Item, listed incident.Incident, othe
 		return item
 	}
 	item.Headline = r.Findings[stopped[0].Finding].newsHeadline()
-	item.Cluster = r.clusterOutageOf(stopped[0], newNodeNameSet(r.AllNodeNames()))
+	item.Cluster = r.describeClusterOutages(listed)[stopped[0].Finding]
 
 	for _, cause := range otherCauses {
 		harm, services := r.harmOf(cause)

@@ -21,6 +21,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 	for _, listed := range r.overview().incidents {
 		harm, services := r.harmOf(listed)
 		mayHarm := harm == news.Harmless && mayAffectService(listed)
+		clusterOutages := r.describeClusterOutages(listed)
 		isHeadAsSerious := listed.Head.Status == listed.Status || harm != news.Harmless
 
 		for _, member := range listed.All() {
@@ -32,7 +33,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 				Harm:           harm,
 				Services:       services,
 				MayHarm:        mayHarm,
-				Cluster:        r.clusterOutageOf(member, nodes),
+				Cluster:        clusterOutages[member.Finding],
 				IsSecondary:    isHeadAsSerious && !member.IsPeerOfHead() && member.Relation != incident.Cause,
 				IsOfUnit:       len(result.units) > 0,
 				IsEvent:        marks.Has(mark.Event) && member.Status == listed.Status && harm == news.Harmless,

@@ -55,7 +55,8 @@ func listIncidentNews(report Report, changes []Change) []news.Item {
 		}
 	}
 
-	return append(listOpenNews(report, open), listPastNews(report, xslices.Map(pastEntries, func(entry string) []Change { return past[entry] }))...)
+	pastInOrder := xslices.Map(pastEntries, func(entry string) []Change { return past[entry] })
+	return append(listOpenNews(report, open), listPastNews(report, pastInOrder)...)
 }
 
 // listOpenNews returns an item for each incident that has any of the changes, which are listed by key. The item of a stopped

@@ -38,8 +38,9 @@ type account struct {
 	// Checksum shows that the password has changed. Its 16 bits are too few to find the password.
 	Checksum [2]byte `json:"Checksum"`
 
-	// wasTried is set if the current look has a result for the account.
+	// wasTried is set if the current look has a result for the account, and vantage is the node that has it.
 	wasTried bool
+	vantage  string
 }
 
 // Begin returns the state of the accounts, which is usable even with an error. It marks the run as unfinished, so that the
@@ -120,7 +121,7 @@ func (s *State) Note(nodes ...runner.Node) {
 			// The steps of a round trip that was cut short must not replace a failure.
 			if observation.Unseen == nil {
 				account.Last = data
-				account.wasTried = true
+				account.wasTried, account.vantage = true, observation.Vantage
 			}
 			account.Last.SentAt = data.SentAt
 		}
@@ -152,7 +153,7 @@ func (s *State) Review(result report.Report) (mayRetry bool) {
 	}
 
 	for user, account := range s.accounts {
-		if account.wasTried && account.review(findFault(result, user)) {
+		if account.wasTried && account.review(findFault(result, user, account.vantage)) {
 			mayRetry = true
 		}
 		account.wasTried = false
@@ -161,18 +162,14 @@ func (s *State) Review(result report.Report) (mayRetry bool) {
 }
 
 // findFault returns what the report says in place of a warning about the account, or "" if it blames nothing else.
-func findFault(result report.Report, user string) string {
-	var fault string
+func findFault(result report.Report, user, vantage string) string {
 	for _, finding := range result.Findings {
-		switch {
-		case finding.Check != checkid.AccessRoundTrip || finding.Target != user:
-		case finding.Status == checks.Warn:
-			return ""
-		case fault == "", finding.BlockedBy != nil:
-			fault = finding.Message
+		isOfAccount := finding.Check == checkid.AccessRoundTrip && finding.Target == user && finding.Vantage == vantage
+		if isOfAccount && finding.Status != checks.Warn {
+			return finding.Message
 		}
 	}
-	return fault
+	return ""
 }
 
 func (a *account) review(fault string) (mayRetry bool) {
