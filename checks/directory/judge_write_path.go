@@ -58,8 +58,9 @@ func (d directoryState) findWriteRefusal(writers cluster.PollResult[*serverState
 		return writeRefusal{}
 	}
 
-	// Without HAProxy, each client has its own order of the masters.
-	mayBeUsed := len(d.preferredBackends) == 0
+	// Without HAProxy, clients use the first master that responds. They are assumed to list the masters as the topology does.
+	first := cluster.Poll(d.masters(), (*serverState).isResponding).Yes[0]
+	mayBeUsed := len(d.preferredBackends) == 0 && first == refusing[0]
 
 	var used, clients []string
 	for client, backend := range d.preferredBackends {
