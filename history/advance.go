@@ -102,6 +102,11 @@ func (c comparison) applyIfHarmful(update *problemUpdate) {
 
 	problem, stored := &update.problem, &update.stored
 	problem.Fingerprint = ""
+
+	// Only the first run after an upgrade recognizes what this timer has found under another name, so the new name must stay.
+	if stored.wasFoundByOutagesRun() && stored.Key() != problem.Key() {
+		return
+	}
 	if stored.isOpen() && stored.News.AreKnown() && (update.tell == noChange || update.tell == report.ChangeReminder) {
 		facts := problem.News
 		problem.Known = stored.Known

@@ -266,3 +266,19 @@ func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 		assert.Equal(t, want, strings.Join(shown, ", "), runs)
 	}
 }
+
+// Only the first run after an upgrade recognizes a fault that the earlier release has reported under another name.
+func TestTheFiveMinuteRunStoresTheNewNameOfAKnownOutage(t *testing.T) {
+	rules := usualRules
+	rules.OnlyHarm = true
+
+	last, _ := Run{}.AdvanceBy(reportOfOutage(firstNight, false, 'o'), rules)
+	require.Len(t, last.Problems, 1)
+	last.Problems[0].FingerprintVersion--
+
+	withCause := reportOfOutage(firstNight.Add(5*time.Minute), true, 'o')
+	last, changes := last.AdvanceBy(withCause, rules)
+	assert.Empty(t, changes)
+	require.Len(t, last.Problems, 1)
+	assert.Equal(t, unitCheck.ID, last.Problems[0].Check)
+}
