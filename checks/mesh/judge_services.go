@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
@@ -207,6 +208,9 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 				Want("passing").
 				WithRemedy(finding.Remedy)
 			finding.MayBeConsequence = true
+
+			// A Patroni that cannot use Consul steps down, and cannot register its new role.
+			finding = finding.CausedBy(fault.Ref(checkid.PostgresUnlocked, instance.node))
 		}
 		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).
 			CausedBy(checks.PatroniRefs(instance.node)...).

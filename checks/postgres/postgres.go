@@ -286,7 +286,7 @@ var memberListAgreementCheck = &checks.Check{
 }
 
 var leaderLockCheck = &checks.Check{
-	ID:       "postgres.unlocked",
+	ID:       checkid.PostgresUnlocked,
 	Title:    "Every Patroni member can reach Consul, and one member holds the leader lock",
 	Headline: checks.Headline{Problem: "Patroni cannot use its leader lock", Repair: "Patroni's leader lock works again"},
 	Why: "If Patroni cannot renew its leader lock, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +

@@ -49,6 +49,7 @@ const (
 	NetworkMTU          = "network.mtu"
 	PostgresConnections = "postgres.connections"
 	PostgresHAProxy     = "postgres.haproxy"
+	PostgresUnlocked    = "postgres.unlocked"
 	ReplicaAccounts     = "replica.accounts"
 	S3Bucket            = "s3.bucket"
 	S3Shared            = "s3.shared"
