@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
@@ -12,6 +13,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -21,7 +23,7 @@ import (
 const testMailTarget = "test mail"
 
 // judgeMissingMail returns one finding for all messages that have not arrived. If others have, the fault lies on their own
-// ways. Late mail only warns, but a platform that loses each message on several ways has failed.
+// ways. Late mail only warns, but a platform that loses each message on several ways, or whose filter defers them all, has failed.
 func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	const evidence = "a test message has not arrived"
 	target, first := j.qualify(testMailTarget), late[0]
@@ -36,8 +38,29 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 		effects = xslices.Map(services, func(service userservice.Service) userservice.Effect { return service.Degraded(evidence) })
 	}
 
+	// Only the users' own mail is signed, and a test message to port 25 comes from a node too.
+	deferral := delivery.ParseFailure(first.Message.Deferral)
+	isAtSigning := deferral.IsFromSigningPort(first.Message.Deferral)
+	if isAtSigning {
+		effects = []userservice.Effect{userservice.OutgoingMail.Degraded(evidence)}
+	}
+
 	var finding checks.Finding
+	var remedy checks.Remedy
 	switch {
+	case j.isAllMailDeferredByFilter():
+		filter := "the mail filter"
+		if deferral.IsOfOpenDKIM(first.Message.Deferral) {
+			filter = programs.OpenDKIM.Name
+			remedy = j.restartOpenDKIM(late)
+		}
+		finding = roundTripCheck.Fail(j.result, target, "all %s waits in the queue because %s has failed it with %s",
+			subject, filter, strconv.Quote(first.Message.Deferral))
+		finding = headline.Mark(finding, "a mail filter fails all test mail", "test mail arrives again")
+		effects = []userservice.Effect{userservice.OutgoingMail.Broken("%s has failed all test messages", filter)}
+		if !isAtSigning {
+			effects = append(effects, userservice.IncomingMail.MayBeAffectedBy("%s has failed all test messages", filter))
+		}
 	case j.isAllMailLost():
 		finding = roundTripCheck.Fail(j.result, target, "all %s was accepted and then lost; it is in no queue, and has not arrived", subject)
 		finding = headline.Mark(finding, "test mail was accepted and then lost", "test mail arrives again")
@@ -56,12 +79,14 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 		finding = roundTripCheck.Warn(j.result, target, "%s was accepted, but has not arrived within %s",
 			subject, amount.Period(roundtrip.MaxTransitTime))
 	}
-	if slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 }) {
+	isOfUsers := slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 })
+	if isOfUsers && !slices.ContainsFunc(effects, func(effect userservice.Effect) bool { return effect.Service == userservice.OutgoingMail }) {
 		effects = append(effects, userservice.OutgoingMail.MayBeAffectedBy(evidence))
 	}
 
 	finding = j.afterFailedSends(finding)
-	remedy := checks.Fixf("Find the test account's messages in the mail log. The last lines show where they wait, or what has dropped them.")
+	remedy = remedy.Then(
+		checks.Fixf("Find the test account's messages in the mail log. The last lines show where they wait, or what has dropped them."))
 	for _, mta := range j.listMTAsOf(late) {
 		remedy = remedy.InspectOn(mta, "grep -iF -- %s %s | tail -n 20", j.user, maillog.Path)
 		if first.Message.IsLost {
@@ -85,6 +110,24 @@ func (j tripJudge) isAllMailLost() bool {
 	late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate)
 	return len(late) > 1 && late[0].Message.IsLost && !slices.ContainsFunc(j.Attempts, hasArrived) &&
 		slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLoggedIn)
+}
+
+// isAllMailDeferredByFilter reports whether a filter that runs has replied with an error to each of several messages. The module mail
+// judges a filter that does not respond, and the virus scanner, because it knows whether they are starting.
+func (j tripJudge) isAllMailDeferredByFilter() bool {
+	late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate)
+	if len(late) < streak.RepeatedFailures.Default || slices.ContainsFunc(j.Attempts, hasArrived) || len(j.listMTAsOf(late)) != 1 {
+		return false
+	}
+
+	reason := late[0].Message.Deferral
+	failure := delivery.ParseFailure(reason)
+	return failure.Reply.Code != 0 && failure.Hop.Name == "127.0.0.1" && !delivery.IsVirusScanFailure(reason) && !delivery.IsOfClosedConnection(reason)
+}
+
+func (j tripJudge) restartOpenDKIM(late []roundtrip.Attempt) checks.Remedy {
+	mta := j.listMTAsOf(late)[0]
+	return programs.OpenDKIM.RestartRemedy(j.logins.scope.Vantage(mta).OS).OnNode(mta)
 }
 
 // listMTAsOf returns the MTAs that may have the attempts' messages. Webmail's may have gone to any.

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/read/mynetworks"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -17,7 +18,11 @@ type currentState struct {
 	mynetworks mynetworksData
 	// acceptsMail is set if Postfix has accepted the test recipient.
 	acceptsMail bool
-	queriesLDAP bool
+	// hasMilterFailure is set if Postfix has refused the test with its reply for a failed milter.
+	hasMilterFailure bool
+	// isFilterStarting is set if a filter, a milter or the virus scanner is starting.
+	isFilterStarting bool
+	queriesLDAP      bool
 	// policyServicesRespond is set if Postfix has policy services, and all of them respond.
 	policyServicesRespond bool
 }
@@ -36,7 +41,20 @@ func findCurrentStates(observations checks.Observations) map[string]currentState
 	}
 	for result := range acceptanceProbe.Results(observations) {
 		data, _ := result.Data()
-		update(result.Target.Name, func(state *currentState) { state.acceptsMail = data.State == peer.Open && data.Command == "" })
+		update(result.Target.Name, func(state *currentState) {
+			state.acceptsMail = data.State == peer.Open && data.Command == ""
+			state.hasMilterFailure = delivery.IsMilterFailure(data.Refusal)
+		})
+	}
+	for result := range filtersProbe.Results(observations) {
+		if filters, _ := result.Data(); slices.ContainsFunc(filters, func(filter mailFilter) bool { return filter.Starting }) {
+			update(result.Target.Name, func(state *currentState) { state.isFilterStarting = true })
+		}
+	}
+	for result := range antivirusProbe.Results(observations) {
+		if clamd, _ := result.Data(); clamd.Running {
+			update(result.Target.Name, func(state *currentState) { state.isFilterStarting = true })
+		}
 	}
 	for result := range ldapLookupProbe.Results(observations) {
 		data, _ := result.Data()

@@ -3,6 +3,7 @@ package mail
 // This file says what the failures on each route mean: the sentence, the causes, the effects and the fix.
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -94,7 +95,7 @@ func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effe
 	case failures.Route == postfixlog.RouteTransport:
 		return outgoingMail.brokenAt(j.mta, "Postfix starts no delivery")
 	case len(failures.Services) > 0:
-		return mailServices(failures.Services).brokenAt(j.mta, "the mail filter accepts no mail")
+		return mailServices(failures.Services).brokenAt(j.mta, failures.failingHop().describeStoppedFilter())
 	}
 
 	failingMailstores := xslices.Filter(j.streaks, func(other failureStreak) bool {
@@ -128,11 +129,22 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 	return problem
 }
 
+// nameMilter returns the milter for which Postfix has refused the mail. Postfix names only one that it cannot consult.
+func (s failureStreak) nameMilter() string {
+	if s.FailedMilter == "" {
+		return "a milter"
+	}
+	return "the milter " + s.FailedMilter
+}
+
 // causesOfRefusal returns the findings that would explain why Postfix refuses mail.
 func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRef {
 	causes := append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta))
 	if delivery.IsBlocklistError(failures.Typical()) {
 		causes = append(causes, blocklistsCheck.Ref(j.mta))
+	}
+	if delivery.IsMilterFailure(failures.Typical()) {
+		causes = append(causes, fault.SilentMilter.On(j.mta).Ref())
 	}
 	if delivery.IsByDNSRule(failures.Reason) {
 		causes = append(causes, brokenResolverCauses(j.mta)...)
@@ -222,7 +234,7 @@ func (j trafficJudge) findRefusedNodes() []netip.Addr {
 // isRefusedBySigningPort reports whether a hop fails because the port at which mail is signed admits only mynetworks
 // (carbonio-mta: postfix_master.cf.in). If that port refuses the greeting, amavis does not name it.
 func (j trafficJudge) isRefusedBySigningPort(hop failingHop) bool {
-	isRefused := hop.isFromSigningPort() || hop.role == roleFilter && strings.Contains(hop.reason, "Client host rejected")
+	isRefused := hop.IsFromSigningPort(hop.reason) || hop.role == roleFilter && strings.Contains(hop.reason, "Client host rejected")
 	return isRefused && j.failsForMynetworks(ipv4Loopback)
 }
 
@@ -271,6 +283,28 @@ func (j trafficJudge) describeRefusingProvider(failures failureStreak) mailProbl
 		key:     failures.Hop.Provider(),
 		text:    text,
 		remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason),
-		effects: outgoingMail.degraded("one provider refuses mail"),
+		effects: outgoingMail.degraded(j.describeRefusingProviders()),
+	}
+}
+
+// describeRefusingProviders returns how many providers refuse mail. Some may have refused too little for an entry of their own.
+func (j trafficJudge) describeRefusingProviders() string {
+	var withEntry, sinceSuccess int
+	for _, failures := range j.streaks {
+		switch {
+		case failures.Route == postfixlog.RouteProvider && j.grade(failures) != userservice.NotSeen:
+			withEntry++
+		case failures.Route == postfixlog.RouteInternet && failures.Errors().Attempts == 0:
+			sinceSuccess = failures.Providers
+		}
+	}
+
+	switch count := max(withEntry, sinceSuccess); {
+	case count <= 1:
+		return "one provider refuses mail"
+	case count == withEntry && count >= postfixlog.MaxListedProviders:
+		return fmt.Sprintf("at least %d providers refuse mail", count)
+	default:
+		return fmt.Sprintf("%d providers refuse mail", count)
 	}
 }

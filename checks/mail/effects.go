@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -58,7 +59,7 @@ const (
 
 // usersFilterPorts are the ports that only the mail of users passes: those of amavis before and after signing, and those
 // of the signing itself.
-var usersFilterPorts = []int{originatingFilterPort, 10032, dkimPort, 8465}
+var usersFilterPorts = []int{originatingFilterPort, 10032, delivery.SigningPort, 8465}
 
 // servicesOfFilter returns whose mail passes a filter, judging by its port.
 // Without the port for users, amavis takes all mail on the other one.

@@ -3,7 +3,6 @@ package mail
 // This file explains the failure of one of the platform's own hops: its causes, its effects and its fix.
 
 import (
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -30,20 +29,23 @@ type failingHop struct {
 
 // name returns the hop as messages name it, such as "the mailstore mbox1.example.com:7025".
 func (h failingHop) name() string {
-	if h.isOpenDKIM() {
+	switch {
+	case h.isOpenDKIM():
 		return "OpenDKIM, behind " + h.Hop.Endpoint() + ","
+	case h.role == roleFilter && filterOnPort(h.Hop.Port) != otherFilter:
+		return string(h.role) + " " + filterOnPort(h.Hop.Port).Name + " at " + h.Hop.Endpoint()
 	}
 	return strings.TrimSpace(string(h.role) + " " + h.Hop.Endpoint())
 }
 
-// isFromSigningPort reports whether the failure is that of the port at which mail is signed. amavis passes its reply on.
-func (h failingHop) isFromSigningPort() bool {
-	return h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort))
-}
+func (h failingHop) isOpenDKIM() bool { return h.role == roleFilter && h.IsOfOpenDKIM(h.reason) }
 
-// isOpenDKIM reports whether that port has given Postfix's reply for a failed milter.
-func (h failingHop) isOpenDKIM() bool {
-	return h.role == roleFilter && h.isFromSigningPort() && strings.Contains(h.reason, "4.7.1 Service unavailable")
+// describeStoppedFilter returns why mail does not pass the hop, which is a filter.
+func (h failingHop) describeStoppedFilter() string {
+	if h.isOpenDKIM() {
+		return programs.OpenDKIM.Name + " accepts no mail"
+	}
+	return "the mail filter accepts no mail"
 }
 
 // key returns the key of the hop's problem.
@@ -79,7 +81,7 @@ func (h failingHop) effects(scope checks.Scope, mta string, failingMailstores in
 	case roleMailstoreRoute:
 		return incomingMail.brokenAt(mta, "mail reaches no mailstore")
 	case roleFilter:
-		return servicesOfFilter(h.Hop.Port, true).brokenAt(mta, "the mail filter accepts no mail")
+		return servicesOfFilter(h.Hop.Port, true).brokenAt(mta, h.describeStoppedFilter())
 	case roleRelay:
 		return outgoingMail.brokenAt(mta, "the relay host accepts no mail")
 	case rolePostfix:
@@ -153,13 +155,13 @@ func (h failingHop) filterCauses(mta string) []checks.FindingRef {
 		causes = append(causes, checks.UnitRef(unit, mta))
 	}
 
-	if h.isFromSigningPort() {
+	if h.IsFromSigningPort(h.reason) {
 		causes = append(causes,
 			programs.OpenDKIM.Ref(mta),
 			filtersCheck.Ref(checks.ServiceTarget("localhost:8465", mta)),
 			filtersCheck.Ref(checks.ServiceTarget("127.0.0.1:8465", mta)))
 	}
-	if strings.Contains(h.reason, "virus_scan") {
+	if delivery.IsVirusScanFailure(h.reason) {
 		causes = append(causes, programs.ClamAV.Ref(mta), antivirusCheck.Ref(mta))
 	}
 	return causes
@@ -197,6 +199,8 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case delivery.IsLoop(h.reason):
 		return loopRemedy(onMTA)
+	case h.isOpenDKIM():
+		return openDKIMRemedy(scope.Vantage(mta).OS, outlook)
 	case h.isAtPublicAddress(scope):
 		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
@@ -214,7 +218,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		}
 		return remedy
 	case roleFilter:
-		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == delivery.StepConnect {
+		if filterOnPort(hop.Port) == otherFilter && hop.Port != delivery.SigningPort && h.Step == delivery.StepConnect {
 			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
 				InspectHere("%s", showParameters("content_filter", "transport_maps")).
 				Then(onMTA.Load(apply.PostfixParameters("content_filter", "transport_maps")...))

@@ -58,7 +58,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, webmail.addRefusal(judgeLDAPLookup(scope, result)))
 	}
 	for result := range filtersProbe.Results(observations) {
-		findings = append(findings, judgeFilters(scope, result, webmail)...)
+		findings = append(findings, judgeFilters(scope, result, statesByMTA[result.Target.Name], webmail)...)
 	}
 	for result := range contentFilterProbe.Results(observations) {
 		findings = append(findings, judgeContentFilter(scope, result)...)

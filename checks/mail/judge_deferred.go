@@ -4,6 +4,7 @@ package mail
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -415,11 +416,16 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 	})
 	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
 
+	evidence := "one provider defers mail"
+	if providers := xslices.SortedUnique(xslices.Map(groups, func(group deferralGroup) string { return group.Hop.Provider() })); len(providers) > 1 {
+		evidence = fmt.Sprintf("%d providers defer mail", len(providers))
+	}
+
 	return xslices.Map(groups[:min(len(groups), postfixlog.MaxListedProviders)], func(group deferralGroup) mailProblem {
 		return mailProblem{
 			key:          group.Hop.Provider(),
 			status:       checks.Warn,
-			effects:      outgoingMail.degraded("one provider defers mail"),
+			effects:      outgoingMail.degraded(evidence),
 			forbidsFlush: true,
 			text: checks.Textf("the servers for %s are deferring mail with status %s, and %s",
 				group.Hop.Provider(), group.Reply, q.describeWaiting(group)),

@@ -14,7 +14,7 @@ import (
 )
 
 // judgeFilters returns a finding for each filter that Postfix uses on an MTA.
-func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], webmail webmailPaths) []checks.Finding {
+func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], current currentState, webmail webmailPaths) []checks.Finding {
 	node := result.Target.Name
 	filters, ok := result.Data()
 	if !ok {
@@ -40,15 +40,18 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], w
 			services = incomingMail
 		}
 
+		stopsMail := finding.Status == checks.Fail && !filter.Optional
 		switch {
-		case finding.Status == checks.Fail && !filter.Optional && filter.daemon() == programs.Milter:
+		case stopsMail && (filter.daemon() == programs.Milter || filter.isAddedMilter() && current.hasMilterFailure):
 			// Postfix consults it in each session, while the other filters get mail that it has accepted.
-			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.daemon().Name+" does not respond")...))
-			finding = fault.SilentMilter.On(node).Mark(finding)
-		case finding.Status == checks.Fail && !filter.Optional:
-			finding = finding.Shows(services.brokenAt(node, filter.daemon().Name+" does not respond")...)
+			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.name()+" does not respond")...))
+		case stopsMail:
+			finding = finding.Shows(services.brokenAt(node, filter.name()+" does not respond")...)
 		case finding.Status == checks.Warn:
-			finding = finding.Shows(services.notSeenAt(node, filter.daemon().Name+" is overloaded or hung; use --mail-flow")...)
+			finding = finding.Shows(services.notSeenAt(node, filter.name()+" is overloaded or hung; use --mail-flow")...)
+		}
+		if stopsMail && (filter.daemon() == programs.Milter || filter.isAddedMilter()) {
+			finding = fault.SilentMilter.On(node).Mark(finding)
 		}
 
 		if unit := filter.daemon().Unit; unit != "" {
@@ -76,17 +79,17 @@ func judgeFilter(basis checks.Basis, scope checks.Scope, node string, filter mai
 	case filter.ProbeErr != checks.ProbeError{}:
 		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
 	case filter.State == peer.Open:
-		return filtersCheck.Pass(basis, target, "%s is responding on %s", daemon.Name, filter.Address)
+		return filtersCheck.Pass(basis, target, "%s is responding on %s", filter.name(), filter.Address)
 	case filter.Starting:
-		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.Name)
+		return filtersCheck.Unknown(basis, target, "%s is still starting", filter.name())
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
 		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
-			"%s at %s sends no greeting, so it is either overloaded or hung", daemon.Name, target)
+			"%s at %s sends no greeting, so it is either overloaded or hung", filter.name(), target)
 	}
 
 	finding := filtersCheck.Fail(basis, target,
-		"%s at %s %s, although Postfix needs it to process mail", daemon.Name, target, filter.Contact).
+		"%s at %s %s, although Postfix needs it to process mail", filter.name(), target, filter.Contact).
 		Want("a response")
 	finding = headline.Unit(daemon.Unit).Mark(finding, "does not respond", "responds again")
 	if filter.State == peer.WrongProtocol {

@@ -57,7 +57,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 		}
 	}
 	for i, failures := range j.streaks {
-		isWidespread := states[i] == userservice.Degraded && failures.Providers > postfixlog.MaxListedProviders
+		isWidespread := states[i] == userservice.Degraded && failures.Providers >= postfixlog.MaxListedProviders
 		if failures.Route == postfixlog.RouteInternet && (states[i] == userservice.Broken || isWidespread) {
 			hidden = postfixlog.RouteProvider
 		}
@@ -107,15 +107,18 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	return state
 }
 
-// isHopGone reports whether this run has confirmed that the only next hop of a direction does not exist. That needs no
-// further victims, unless the user has set their number.
+// isHopGone reports whether this run has confirmed that the only next hop of a direction does not exist, or admits no mail.
+// That needs no further victims, unless the user has set their number.
 func (j trafficJudge) isHopGone(failures failureStreak) bool {
 	if streak.FailedAttempts.Given(j.scope) || streak.FailedPeople.Given(j.scope) || bouncedRecipientsSetting.Given(j.scope) {
 		return false
 	}
 
-	if failures.Route == postfixlog.RouteRelay {
+	switch {
+	case failures.Route == postfixlog.RouteRelay:
 		return failures.IsNameUnknown || failures.Retest.State == peer.Refused
+	case failures.Route == postfixlog.RouteFilter:
+		return j.isRefusedBySigningPort(failures.failingHop())
 	}
 	return failures.IsOfSystemAccount && findNode(j.scope, failures.Hop).Name == "" && !j.otherRoutesWork(failures)
 }
@@ -146,7 +149,10 @@ func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.St
 
 	// Several providers that cannot be reached are an outage. But they may all refuse the same few messages.
 	if failures.Refused.Attempts > 0 && !j.hasOwnThreshold(failures) {
-		if state == userservice.Broken && failures.Providers < failedProvidersSetting.Default {
+		switch {
+		case failures.isRefusedByAllProviders():
+			return userservice.Broken
+		case state == userservice.Broken && failures.Providers < failedProvidersSetting.Default:
 			return userservice.Degraded
 		}
 		return state
@@ -217,6 +223,9 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
 	problem.isFromLatestAttempts = !j.failsByCounts(failures)
+	if failures.isRefusedByPostfix() && delivery.IsMilterFailure(failures.Typical()) {
+		problem.text = checks.Textf("%s, because %s failed", problem.text, failures.nameMilter())
+	}
 	if failures.RouteKey != "" {
 		problem.failures = mark.Attempts{failures.RouteKey: failures.Last}
 	}
@@ -259,7 +268,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 // isAboutOneMailbox reports whether the failures may be the fault of their only recipient's mailbox or entry in LDAP.
 func (j trafficJudge) isAboutOneMailbox(failures failureStreak) bool {
 	isOfMailbox := failures.Route == postfixlog.RouteHosted || failures.Route == postfixlog.RouteMailstore && !failures.AffectsWholeHop()
-	return isOfMailbox && failures.People == 1 && !j.isHopGone(failures) && !j.hasOwnThreshold(failures)
+	return isOfMailbox && failures.People == 1 && !j.isHopGone(failures) && !j.isFormerMailstore(failures) && !j.hasOwnThreshold(failures)
 }
 
 // findSignOfRepair returns the end of a sentence about what has changed since the last failure, or "" if nothing has.
@@ -269,11 +278,13 @@ func (j trafficJudge) findSignOfRepair(failures failureStreak) string {
 	switch {
 	case wasRestarted:
 		return "but a restart may have fixed that, and there has been no new attempt"
+	case j.current.isFilterStarting && (failures.Route == postfixlog.RouteFilter || delivery.IsMilterFailure(failures.Reason)):
+		return "but a mail filter is still starting"
 	case failures.Retest.State == peer.Open && failures.Route == postfixlog.RouteInternet:
 		return "but this node now reaches a large provider, and Postfix will retry"
 	case failures.Retest.State == peer.Open:
 		return "but it is responding again and Postfix will retry"
-	case !j.isOld() && j.current.disproves(failures.Reason, failures.FailedTable):
+	case !j.isOld() && j.current.disproves(failures.Reason, failures.FailedTable), failures.FailedMilter != "" && j.current.acceptsMail:
 		return "but a test no longer shows that error"
 	case failures.Store.Changed.After(failures.Last):
 		return "but the owner or mode of " + storeDir + " was set since, and Postfix will retry"

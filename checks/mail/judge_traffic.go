@@ -97,9 +97,7 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 	switch {
 	case len(reported) > 0:
 		finding = reportTrafficProblems(result, mta, reported)
-		if findProblem(reported, string(postfixlog.RouteOwnMail)).isFailure() {
-			finding = judge.webmail.addRefusal(finding)
-		}
+		finding = judge.webmail.addLoggedRefusals(finding, findProblem(reported, string(postfixlog.RouteOwnMail)))
 	case len(own) > 0:
 		finding = trafficCheck.Skip(result, mta, "%s", own[0].text)
 	case len(all) > 0:

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"strconv"
+	"strings"
 	"sync"
 
 	"carbonio-check/checks"
@@ -35,10 +36,18 @@ func newLookups(ctx context.Context, host checks.Host) postfixlog.Lookups {
 		IsActive:         func(domain string) bool { return isActiveDomain(ctx, host, domain) },
 		HasMailbox:       newRecipientLookup(ctx, host),
 		HasLeftHoldQueue: func(queueID string) bool { return hasLeftHoldQueue(host, queueID) },
+		IsTestSender:     newTestSenderLookup(ctx, host),
 		IsSizeLimitTiny:  sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
 		IsResolverBroken: sync.OnceValue(func() bool { return failsToResolveMailProvider(ctx, host.Network) }),
 		DialProvider:     sync.OnceValue(func() peer.Contact { return dialMailProvider(ctx, host.Network) }),
 		IsConfined:       confine.IsConfined(host),
+	}
+}
+
+func newTestSenderLookup(ctx context.Context, host checks.Host) func(sender string) bool {
+	account := sync.OnceValue(func() string { return findKnownAccount(ctx, host) })
+	return func(sender string) bool {
+		return strings.HasPrefix(sender, "postmaster@[") || strings.EqualFold(sender, account())
 	}
 }
 

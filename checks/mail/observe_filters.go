@@ -57,6 +57,17 @@ func (f mailFilter) daemon() *programs.Program {
 	return filterOnPort(number)
 }
 
+// isAddedMilter reports whether the filter is a milter that is not Carbonio's.
+func (f mailFilter) isAddedMilter() bool { return f.Milter && f.daemon() == otherFilter }
+
+// name returns the filter as messages name it.
+func (f mailFilter) name() string {
+	if f.isAddedMilter() {
+		return "the added milter"
+	}
+	return f.daemon().Name
+}
+
 // isLoopbackEndpoint reports whether address has the form "host:port" with a loopback host.
 func isLoopbackEndpoint(address string) bool {
 	host, _, _ := net.SplitHostPort(address)

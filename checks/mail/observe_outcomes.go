@@ -23,11 +23,6 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-const (
-	// dkimPort is the port on which Carbonio's Postfix hands mail to itself, to have OpenDKIM sign it.
-	dkimPort = 10030
-)
-
 var mailstoreUnits = []string{programs.Mailbox.Unit, programs.MariaDB.Unit}
 
 // examineStreaks returns the failures of each route with what may explain them, or show their repair.
@@ -42,6 +37,7 @@ func examineStreaks(ctx context.Context, host checks.Host, logged []postfixlog.F
 			continue
 		}
 		streaks[i].examineFailedTable(ctx, host)
+		streaks[i].examineFailedTransport(ctx, host)
 		streaks[i].findFilterRestart(ctx, host)
 		streaks[i].examineUnknownMailstore(ctx, host)
 	}
@@ -69,6 +65,17 @@ func (s *failureStreak) examineFailedTable(ctx context.Context, host checks.Host
 		if err == nil && index.ModTime().Sub(s.Last) > time.Second && index.ModTime().After(s.Reloaded) {
 			s.Reloaded = index.ModTime().UTC()
 		}
+	}
+}
+
+// transportErrorPattern matches the warnings in which the queue manager names a transport that it cannot use (qmgr_transport.c,
+// qmgr_deliver.c).
+var transportErrorPattern = lazyregexp.New(`warning: (?:connect to transport |transport \S+ failure)`)
+
+// examineFailedTransport records which transport has failed. The reason for a deferral does not name it.
+func (s *failureStreak) examineFailedTransport(ctx context.Context, host checks.Host) {
+	if delivery.IsTransportFailure(s.Reason) {
+		s.ErrorLines = errorlines.Matching(ctx, host, programs.Postfix.Logs[0], s.First.Add(-time.Minute), transportErrorPattern)
 	}
 }
 
@@ -129,7 +136,7 @@ func (s failureStreak) units() []string {
 	case s.Route == postfixlog.RouteMailstore:
 		own, needed = mailstoreUnits, []string{programs.LDAP.Unit}
 	case s.Route != postfixlog.RouteFilter:
-	case s.Hop.Port == dkimPort:
+	case s.Hop.Port == delivery.SigningPort:
 		needed = []string{programs.OpenDKIM.Unit, programs.LDAP.Unit}
 	case filterOnPort(s.Hop.Port) == programs.Amavis:
 		own, needed = []string{programs.Amavis.Unit}, []string{programs.ClamAV.Unit, programs.OpenDKIM.Unit, programs.LDAP.Unit}

@@ -83,6 +83,19 @@ func (p webmailPaths) addRefusal(finding checks.Finding) checks.Finding {
 	return finding
 }
 
+// addLoggedRefusals returns the finding of mail.traffic with what its problem with webmail's messages, if any, means for webmail.
+func (p webmailPaths) addLoggedRefusals(finding checks.Finding, refusals mailProblem) checks.Finding {
+	switch {
+	case refusals.isFailure():
+		return p.addRefusal(finding)
+	case refusals.status != checks.Warn:
+		return finding
+	case refusals.mayBeRepaired:
+		return finding.Shows(userservice.Webmail.NotSeen("Postfix refused the latest messages from webmail; send a new one"))
+	}
+	return finding.Shows(userservice.Webmail.Degraded("Postfix has refused messages from webmail"))
+}
+
 // addOutages returns the findings, whose refusals break webmail on each mailstore that has no other MTA left.
 func (p webmailPaths) addOutages(findings []checks.Finding) []checks.Finding {
 	showsRefusal := func(finding checks.Finding) bool { return finding.Marks.Has(mark.RefusesWebmail) }

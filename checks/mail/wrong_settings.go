@@ -91,6 +91,14 @@ func tlsRemedy(role hopRole, mta apply.Node) checks.Remedy {
 		Then(mta.Edit(apply.SMTPTLSLevel))
 }
 
+// openDKIMRemedy returns the fix for an OpenDKIM that runs, and fails the messages. It keeps the LDAP password that it has read
+// at its start.
+func openDKIMRemedy(system checks.OS, outlook string) checks.Remedy {
+	return programs.OpenDKIM.RestartRemedy(system).
+		Then(checks.Fixf("If it still fails, correct the error that it logs. %s", outlook).
+			InspectHere("grep -F ' opendkim[' %s | tail", programs.MailLog))
+}
+
 // unknownMailstoreRemedy returns the fix for mail that goes to a mailstore which is not among the known nodes.
 func unknownMailstoreRemedy(name, outlook string) checks.Remedy {
 	return checks.Fixf("Correct zimbraMailHost and zimbraMailTransport of the accounts that name %s, which is no known node of "+
@@ -146,6 +154,10 @@ func (s failureStreak) refusalRemedy(scope checks.Scope, mta, logPath string) ch
 		return checks.Fixf("Repair the table %s or start its server, or remove it from %s.", s.FailedTable, s.TableParameter).
 			InspectOn(mta, showRefusals, log).
 			Then(reload)
+	case delivery.IsMilterFailure(reason):
+		return checks.Fixf("Start the milter, or correct the error that it logs. If you no longer use it, remove it from zimbraMtaSmtpdMilters.").
+			InspectOn(mta, "%s\ngrep -i milter %s | tail", showParameters("smtpd_milters"), log).
+			Then(node.Edit(apply.Milters).OnNode(mta))
 	case delivery.IsTooBig(reason):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes, and its default is 10240000.").
 			InspectOn(mta, "%s", showParameters("message_size_limit")).

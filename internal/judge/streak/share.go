@@ -17,10 +17,12 @@ const (
 	minRuns = 4
 	// A run of outageRun failures was an outage, which the next success has ended.
 	outageRun = 10
+	// LongRun failures since the last success are no chance, even on a route that fails every second attempt.
+	LongRun = 20
 
 	// These keep one sender, recipient or account from making up the share.
 	maxRunsOfOne     = 2
-	maxRefusalsOfOne = 4
+	maxRefusalsOfOne = 5
 )
 
 // FindIntermittent returns the failures among a route's newest attempts, and the number of those attempts, if the route keeps
@@ -54,7 +56,7 @@ func FindIntermittent[T any](failures []T, successes int, describe func(T) Failu
 	if len(newest) < minShare || 5*len(newest) < outOf || len(runs) < minRuns || len(people) < several {
 		return nil, 0
 	}
-	if hasTurnedIntoOutage(xslices.Map(newest, describe)) {
+	if runLengths[0] >= LongRun || hasTurnedIntoOutage(xslices.Map(newest, describe)) {
 		return nil, 0
 	}
 

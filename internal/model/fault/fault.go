@@ -62,7 +62,7 @@ const (
 	// PendingSetups means that a package's script, which gives its service access to Consul, has not been run. It may also
 	// have that service as its part.
 	PendingSetups Kind = "pending setups"
-	// SilentMilter means that Postfix cannot consult Carbonio's milter, and so refuses even STARTTLS.
+	// SilentMilter means that Postfix cannot consult a milter of its sessions, and so refuses even STARTTLS.
 	SilentMilter Kind = "silent milter"
 	// DiscardsMail means that a rule of Postfix has dropped the latest messages of several users.
 	DiscardsMail Kind = "discards mail"

@@ -42,6 +42,13 @@ func IsHarmlessForStrangers(reply string) bool { return strangerPattern.MatchStr
 // IsLocalError reports whether Postfix's reply blames its own mail system.
 func IsLocalError(reply string) bool { return strings.HasPrefix(ParseReplyCode(reply).Status, "4.3.") }
 
+// milterFailure is Postfix's reply if a milter is down, or reports an error without words of its own (milter8.c). The log has it
+// without the first code if the milter had read the whole message.
+const milterFailure = "4.7.1 Service unavailable - try again later"
+
+// IsMilterFailure reports whether Postfix has given its reply for a milter that has failed.
+func IsMilterFailure(reply string) bool { return strings.Contains(reply, milterFailure) }
+
 // blocklistErrorPattern matches what a DNS blocklist returns for every client if it does not serve the resolver. The sources are
 // Spamhaus's return codes 127.255.255.252 to 255, and uribl.com/refused.shtml.
 var blocklistErrorPattern = lazyregexp.New(`blocked using \S+; .*(?:Error: |/returnc/|127\.255\.255\.25|Query Refused)`)
@@ -84,6 +91,15 @@ func IsSpamVerdict(reason string) bool { return spamPattern.MatchString(reason) 
 // IsContentVerdict reports whether a filter has stopped a message as spam, for a virus, or for a banned attachment.
 func IsContentVerdict(reason string) bool {
 	return IsSpamVerdict(reason) || malwarePattern.MatchString(reason)
+}
+
+// IsVirusScanFailure reports whether amavis has deferred a message because its virus scanner gave no result.
+func IsVirusScanFailure(reason string) bool { return strings.Contains(reason, "virus_scan") }
+
+// IsOfClosedConnection reports whether amavis has handed a message back over a connection that Postfix had closed. Each of its
+// processes does that once after a restart of Postfix.
+func IsOfClosedConnection(reason string) bool {
+	return strings.Contains(reason, " during fwd-mail") && strings.Contains(reason, "(No response to MAIL")
 }
 
 // IsTooBig reports whether Postfix has refused a message for its size, at MAIL FROM or while it wrote the queue file.

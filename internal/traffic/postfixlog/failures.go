@@ -160,7 +160,7 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 			s.replaced[route{RouteHosted, domain}] = sent
 			return
 		}
-		s.fail(route{RouteHosted, domain}, attempt)
+		s.addHostedFailure(attempt)
 	case delivery.IsLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
 		s.fail(route{kind: RouteRelay}, attempt)
 	case delivery.IsLoop(attempt.reason), failure.Step == delivery.StepLookup:
@@ -171,6 +171,24 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 		// A domain may be blocked on purpose.
 		s.fail(route{kind: RouteTransport}, attempt.unless(MinWitnesses, domain, true))
 	}
+}
+
+// addHostedFailure counts a failure for a hosted domain. If other mail for the domain gets through, a name that does not resolve
+// is the mailstore of single accounts, and the deliveries to others must not end its failures.
+func (s *outcomeSorter) addHostedFailure(attempt failedAttempt) {
+	taken := route{RouteHosted, delivery.DomainOf(attempt.recipient)}
+
+	if attempt.failure.Step == delivery.StepLookup {
+		hop := delivery.Hop{Name: attempt.failure.Hop.Name, Port: delivery.LMTPPort}
+		mailstore := route{RouteMailstore, hop.Endpoint()}
+
+		earlier := s.failed[mailstore]
+		isFailing := len(earlier) > 0 && earlier[len(earlier)-1].position > s.history(mailstore).lastSuccess.position
+		if isFailing || s.history(taken).lastSuccess.position > attempt.position {
+			taken, attempt.failure.Hop = mailstore, hop
+		}
+	}
+	s.fail(taken, attempt)
 }
 
 // addServerFailure counts a failure of a server that Postfix has contacted, or tried to.

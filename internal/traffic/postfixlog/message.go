@@ -102,8 +102,8 @@ type tracedAttempt struct {
 	moment
 	service, queueID string
 	message          *tracedMessage
-	// table is the lookup table that Postfix could not read just before it refused the message.
-	table string
+	// These are the lookup table and the milter that had failed just before Postfix refused the message.
+	table, milter string
 	// These are the positions of the last deliveries to a mailstore and to another machine before a failed one.
 	lastStored, lastOutgoing int
 }

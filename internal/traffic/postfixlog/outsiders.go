@@ -73,7 +73,7 @@ func (s *outcomeSorter) dropAimedRules(failures []failedAttempt) []failedAttempt
 		isAimed := isAimedRule(alike)
 
 		for _, attempt := range alike {
-			if isRoutine {
+			if isRoutine && attempt.isRefusal {
 				attempt.witness = ""
 			}
 			if !isAimed || !attempt.isRefusal {

@@ -18,7 +18,8 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	isFault := s.isOwnError(attempt)
 
 	// A filter passes the refusal of a message on, so that it counts for the filter.
-	if attempt.isProbe() || !isFault && delivery.IsHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
+	if s.isProbe(attempt) || attempt.isEarlyMilterFailure() || !isFault && delivery.IsHarmlessForAnyone(attempt.reason) ||
+		slices.Contains(reinjectionListeners, message.listener) {
 		return
 	}
 
@@ -43,7 +44,11 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 		return
 	}
 
-	if isFault {
+	switch {
+	case taken.kind == RouteFromOutside && delivery.IsMilterFailure(attempt.reason) && attempt.milter == "":
+		// A milter that verifies signatures gives that reply to one sender too, whose DNS does not respond.
+		attempt.doubt = doubt{witness: message.user(), quorum: MinUserWitnesses}
+	case isFault:
 		attempt.doubt = doubt{witness: attempt.witness}
 	}
 	s.fail(taken, attempt)
@@ -57,14 +62,20 @@ func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
 
 	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
 	isOdd := strings.ContainsFunc(attempt.message.sender+attempt.recipient, func(r rune) bool { return r > '~' || r == '?' })
-	isError := delivery.IsLocalError(attempt.reason) || delivery.IsBlocklistError(attempt.reason) ||
+	isError := delivery.IsLocalError(attempt.reason) || delivery.IsBlocklistError(attempt.reason) || delivery.IsMilterFailure(attempt.reason) ||
 		attempt.status == statusUnqueued && strings.Contains(attempt.reason, " map lookup problem ")
 	return isError && !isOdd && !delivery.IsGreylisting(attempt.reason)
 }
 
+// isEarlyMilterFailure reports whether the refusal is that of a connection or a greeting, for a failed milter. Postfix goes on
+// with the session, and logs the same reply for each message.
+func (a failedAttempt) isEarlyMilterFailure() bool {
+	return delivery.IsMilterFailure(a.reason) && a.message.sender == "" && a.recipient == ""
+}
+
 // isProbe reports whether a refusal may be that of one of our own tests. None of them sends DATA. That of mail.accepts
 // is addressed to its sender, and those of mail.relay and --mail-flow have the empty sender.
-func (a failedAttempt) isProbe() bool {
+func (s *outcomeSorter) isProbe(a failedAttempt) bool {
 	sender := a.message.sender
 	switch {
 	case sender == "" && a.recipient == RelayTestRecipient:
@@ -72,7 +83,7 @@ func (a failedAttempt) isProbe() bool {
 	case a.message.client == outsideClient, a.message.client == loggedInClient, delivery.IsTooBig(a.reason):
 		return false
 	case a.recipient == "":
-		return !a.message.sentData
+		return !a.message.sentData && (sender == "" || s.IsTestSender(sender))
 	}
 	return sender == a.recipient || sender == "" && a.message.isFromNode()
 }

@@ -30,6 +30,8 @@ const noQueueID = "NOQUEUE"
 type smtpSession struct {
 	address  netip.Addr
 	messages []*tracedMessage
+	// failedMilter is the milter that Postfix could not consult in this session.
+	failedMilter string
 }
 
 // sessionOf returns the session that a line with the client's address belongs to.
@@ -115,13 +117,16 @@ func (t *mailTrace) addDeniedClient(line logLine) {
 // maxTableFailureLead is how long before a refusal the warning about a table may be logged.
 const maxTableFailureLead = 2 * time.Second
 
-// addUnqueued records why a message did not get into the queue, with the table that has failed just before.
+// addUnqueued records why a message did not get into the queue, with the table or the milter that has failed just before.
 func (t *mailTrace) addUnqueued(line logLine, message *tracedMessage, attempt deliveryAttempt) {
 	message.isExplained = true
 
 	added := t.addAttempt(line, attempt, message)
 	if line.at.Sub(t.lastTableFailure) <= maxTableFailureLead {
 		added.table = t.failedTable
+	}
+	if session, isOpen := t.sessions.Get(line.pid); isOpen {
+		added.milter = session.failedMilter
 	}
 }
 
@@ -130,11 +135,20 @@ func (t *mailTrace) addUnqueued(line logLine, message *tracedMessage, attempt de
 var tableFailurePattern = lazyregexp.New(
 	`^(?:proxy:)?(\w+:)(?:(/[\w./-]+|[\w.-]+:\d{1,5})|\S+?)(?: is unavailable| lookup error|: table lookup problem)`)
 
+// milterFailurePattern captures the address of a milter that Postfix cannot reach, or that has broken off (milter8.c).
+var milterFailurePattern = lazyregexp.New(`^(?:connect to Milter service|milter) ((?:inet|unix|local):[\w./:\[\]-]+): `)
+
 // addWarning records a warning of smtpd or cleanup, such as "4F2C1A: canonical_maps map lookup problem for ADDRESS".
 func (t *mailTrace) addWarning(line logLine, text string) {
 	if match := tableFailurePattern.FindStringSubmatch(text); match != nil {
 		t.lastTableFailure = line.at
 		t.failedTable = match[1] + cmp.Or(match[2], "…")
+		return
+	}
+	if match := milterFailurePattern.FindStringSubmatch(text); match != nil {
+		if session, isOpen := t.sessions.Get(line.pid); isOpen {
+			session.failedMilter = strings.Clone(match[1])
+		}
 		return
 	}
 

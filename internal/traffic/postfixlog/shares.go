@@ -168,15 +168,15 @@ func (s *outcomeSorter) isEndOfLookupOutage(key route, newest []failedAttempt) b
 }
 
 // listNewestFailures returns a route's first attempts that count towards its share. Postfix and its filters are meant to
-// refuse a share of the mail, but other servers are not.
+// refuse a share of the mail, but not of webmail's, and other servers are not.
 func (s *outcomeSorter) listNewestFailures(key route) []failedAttempt {
-	isOutbound := slices.Contains([]RouteKind{RouteInternet, RouteProvider, RouteRelay, RouteOtherRelay}, key.kind)
+	countsRefusals := slices.Contains([]RouteKind{RouteInternet, RouteProvider, RouteRelay, RouteOtherRelay, RouteOwnMail}, key.kind)
 
 	failures := xslices.Filter(s.failed[key], func(attempt failedAttempt) bool {
 		isOfStranger := attempt.quorum > 0 && attempt.witness == ""
 		// amavis defers a message after each restart of Postfix, and those must not add up during a repair.
 		isOutdated := key.kind == RouteFilter && attempt.reloads < s.trace.reloads || s.countLaterSuccesses(attempt) >= streak.ShareWindow
-		return !attempt.isRetry() && !isOfStranger && !isOutdated && !s.wasLifted(attempt) && (isOutbound || !attempt.isRefusal)
+		return !attempt.isRetry() && !isOfStranger && !isOutdated && !s.wasLifted(attempt) && (countsRefusals || !attempt.isRefusal)
 	})
 	failures = slices.CompactFunc(failures, func(a, b failedAttempt) bool { return a.message == b.message })
 

@@ -44,6 +44,8 @@ type Failures struct {
 	Domains   int `json:"domains"`
 	Providers int `json:"providers"`
 	Clients   int `json:"clients,omitempty"`
+	// Senders is set for RouteInternet. Releases up to 0.7.0 lack it.
+	Senders int `json:",omitempty"`
 	// Domain is the domain of the recipients, if they have only one.
 	Domain string `json:"domain,omitempty"`
 	// SinceAnyDelivery counts the attempts after the last success of any route in the same direction.
@@ -54,6 +56,8 @@ type Failures struct {
 	Services []userservice.Service `json:"services,omitempty"`
 	// FailedTable is the lookup table that Postfix could not read.
 	FailedTable string `json:"failed_table,omitempty"`
+	// FailedMilter is the address of the milter that Postfix could not consult, such as "inet:127.0.0.1:7026".
+	FailedMilter string `json:",omitempty"`
 
 	// Reloaded is when Postfix was last reloaded or started, or that table was built, if that was after the last failure.
 	Reloaded time.Time `json:"reloaded,omitzero"`
@@ -205,7 +209,9 @@ func (s *outcomeSorter) findEndedOutages() map[int]bool {
 
 	isOver := map[int]bool{}
 	for start, run := range runs {
-		isOver[start] = countDistinct(run, failedAttempt.provider) >= MinDomains && countDistinct(run, failedAttempt.sender) >= streak.MinRefused
+		senders := countDistinct(run, failedAttempt.sender)
+		isOfMany := senders >= streak.MinRefused || senders >= MinUserWitnesses && len(run) >= MinBlockedMessages
+		isOver[start] = isOfMany && countDistinct(run, failedAttempt.provider) >= MinDomains
 	}
 	return isOver
 }
@@ -280,10 +286,14 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside.position })),
 		IsOneOfSeveral:   s.isOneOfSeveral(kind, failures),
 		FailedTable:      last.table,
+		FailedMilter:     last.milter,
 		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
 	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && shell.IsPlain(domain) && (kind == RouteProvider || kind == RouteHosted) {
 		summary.Domain = domain
+	}
+	if kind == RouteInternet {
+		summary.Senders = countDistinct(failures, failedAttempt.sender)
 	}
 	if kind == RouteOwnMail {
 		summary.Hop.Address = last.message.address

@@ -17,6 +17,8 @@ const (
 	// MinProviders and MinDomains are the numbers from which a failure is not blamed on the providers, or on the domains.
 	MinProviders = 2
 	MinDomains   = 3
+	// MinBlockedMessages is the number of messages whose refusal by several providers is an outage, if they object to the server.
+	MinBlockedMessages = 10
 	// MaxQueriedDomains limits how many domains are looked up, because each lookup starts several programs.
 	MaxQueriedDomains = 5
 )
@@ -29,6 +31,8 @@ type Lookups struct {
 	IsActive         func(domain string) bool
 	HasMailbox       func(recipient string) bool
 	HasLeftHoldQueue func(queueID string) bool
+	// IsTestSender reports whether mail.accepts tests Postfix with the sender.
+	IsTestSender func(sender string) bool
 	// IsSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
 	IsSizeLimitTiny func() bool
 
