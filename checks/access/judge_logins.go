@@ -253,6 +253,9 @@ func (j loginsJudge) judge() []checks.Finding {
 func (j loginsJudge) markSuccesses(finding checks.Finding) checks.Finding {
 	successes := j.successes[finding.Vantage]
 	finding.Marks.AddSuccesses(successes)
+	if j.hasNoLoginSucceeded() {
+		finding.Marks.Add(mark.NoLoginSucceeds)
+	}
 
 	lacksProtocol := slices.ContainsFunc(clientProtocols, func(protocol logins.Protocol) bool {
 		source := frontOf(protocol)
@@ -262,6 +265,31 @@ func (j loginsJudge) markSuccesses(finding checks.Finding) checks.Finding {
 		finding.Marks.Add(mark.SawNothing)
 	}
 	return finding
+}
+
+// hasNoLoginSucceeded reports whether a recent login has failed, and no log has a login that succeeded after the failures began.
+// Requests do not count, because the mailbox serves its open sessions without LDAP.
+func (j loginsJudge) hasNoLoginSucceeded() bool {
+	for result := range tripProbe.Results(j.observations) {
+		// The logs of logins are read without those of the test account.
+		if data, _ := result.Data(); slices.ContainsFunc(data.Attempts, hasLoggedIn) {
+			return false
+		}
+	}
+
+	var lastSuccess, now time.Time
+	for result := range loginsProbe.Results(j.observations) {
+		now = result.At
+		for _, record := range listRecords(result) {
+			if record.IsOfLogins() && record.Success.After(lastSuccess) {
+				lastSuccess = record.Success
+			}
+		}
+	}
+
+	return slices.ContainsFunc(j.streaks, func(s loginStreak) bool {
+		return s.IsOfLogins() && s.Failed.First.After(lastSuccess) && !s.Failed.IsStale(now)
+	})
 }
 
 // judgeStreaks returns one finding for all protocols of a node, because they mostly fail for one reason.
@@ -402,7 +430,7 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	for result := range directoryProbe.Results(j.observations) {
 		data, _ := result.Data()
 		for _, directory := range data.Directories {
-			if s.Protocol != logins.WebRequest && s.Protocol != logins.WebScript && !s.AreProbed {
+			if s.IsOfLogins() && !s.AreProbed {
 				causes = append(causes, directoryCheck.Ref(directory.Domain))
 			}
 		}

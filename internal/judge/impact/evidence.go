@@ -44,13 +44,13 @@ type evidence struct {
 
 	// entrances holds where DNS leads the clients of a service.
 	entrances map[userservice.Service][]mark.Entrance
-	// traits holds the traits of the findings, with their targets.
-	traits map[traitOfTarget]bool
+	// traits holds the traits of the findings, with their probing nodes.
+	traits map[traitOnNode]bool
 }
 
-type traitOfTarget struct {
-	trait  mark.Trait
-	target string
+type traitOnNode struct {
+	trait mark.Trait
+	node  string
 }
 
 type serviceOnNode struct {
@@ -68,7 +68,7 @@ func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *ev
 		worksThrough:      map[serviceOnNode]bool{},
 		isHealthyInConsul: map[mark.Instance]bool{},
 		entrances:         map[userservice.Service][]mark.Entrance{},
-		traits:            map[traitOfTarget]bool{},
+		traits:            map[traitOnNode]bool{},
 	}
 	for _, vantage := range scope.Vantages {
 		e.isProbing[vantage.Node] = true
@@ -124,7 +124,7 @@ func (e *evidence) addEffects(finding *checks.Finding) {
 
 func (e *evidence) addMarks(finding *checks.Finding) {
 	for _, trait := range finding.Marks.Traits() {
-		e.traits[traitOfTarget{trait, finding.Target}] = true
+		e.traits[traitOnNode{trait, finding.Vantage}] = true
 	}
 	for _, shown := range finding.Marks.Faults() {
 		if fault.Kind(shown.Kind) == fault.FailsRequests {
@@ -146,7 +146,7 @@ func (e *evidence) addMarks(finding *checks.Finding) {
 
 // has reports whether a finding on the node has the trait.
 func (e *evidence) has(trait mark.Trait, node string) bool {
-	return e.traits[traitOfTarget{trait, node}]
+	return e.traits[traitOnNode{trait, node}]
 }
 
 // failures returns the failures that have the name.

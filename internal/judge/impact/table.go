@@ -229,6 +229,13 @@ var needs = []need{
 		severity: doubtful,
 		evidence: "LDAP rejects the mailbox's password",
 	},
+	{
+		callers:     []caller{{mailstore, services{webmail, clients}}},
+		fault:       fault.LockedOutOfLDAP.On,
+		confirmedBy: mark.NoLoginSucceeds,
+		severity:    failing,
+		evidence:    "LDAP rejects the mailbox's password and the latest logins failed",
+	},
 }
 
 // clustersOfWebLogin lists the clusters without which the web login may fail. That of Advanced goes to a module that keeps its

@@ -27,6 +27,8 @@ const (
 	OfOriginatingFilter Trait = "of the originating filter"
 	// DeferredOutgoingMail marks the queue of an MTA that has deferred mail for the Internet, and has sent none since.
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
+	// NoLoginSucceeds marks the logins of each node if some have failed, and no node has logged a success since the first of them.
+	NoLoginSucceeds Trait = "no login succeeds"
 	// HasWaitingMail marks the finding of an MTA that has deferred mail because of a fault of the platform.
 	HasWaitingMail Trait = "has waiting mail"
 	// ForbidsFlush marks a sign of spam or of throttling. To retry all waiting mail at once would make either worse.

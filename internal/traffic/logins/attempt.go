@@ -38,15 +38,18 @@ func (s Source) Service() userservice.Service {
 	return userservice.MailClients
 }
 
+// IsOfLogins reports whether the source's attempts are logins, and not the requests of a session.
+func (s Source) IsOfLogins() bool { return s.Protocol != WebRequest && s.Protocol != WebScript }
+
 // Key returns the source's name in [mark.Attempts].
 func (s Source) Key() string { return string(s.Protocol) + " at " + string(s.Component) }
 
 // Noun returns the name of one attempt, such as "IMAP login".
 func (s Source) Noun() string {
-	if s.Protocol == WebRequest || s.Protocol == WebScript {
-		return string(s.Protocol) + " request"
+	if s.IsOfLogins() {
+		return string(s.Protocol) + " login"
 	}
-	return string(s.Protocol) + " login"
+	return string(s.Protocol) + " request"
 }
 
 // A Result says how an attempt has ended.
