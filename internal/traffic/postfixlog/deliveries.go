@@ -31,8 +31,12 @@ type HopActivity struct {
 	deferringPort int // deferringPort is the port on which the server last deferred a message.
 }
 
-// maxDeferredMessages limits the messages whose last server is remembered.
-const maxDeferredMessages = 100_000
+const (
+	// maxDeferredMessages limits the messages whose last server is remembered.
+	maxDeferredMessages = 100_000
+	// maxActivities is the number of entries from which no further mail server gets one. Only a flood reaches it.
+	maxActivities = 50_000
+)
 
 func newDeliveries() Deliveries {
 	return Deliveries{activity: map[string]HopActivity{}, hopByDeferredID: recent.Map[string, delivery.Hop]{Limit: maxDeferredMessages}}
@@ -64,8 +68,14 @@ func (h *Deliveries) add(attempt *tracedAttempt) {
 		return
 	}
 
+	// A mailstore or a filter has another port, and is always recorded.
+	isFull := len(h.activity) >= maxActivities && (hop.Port == delivery.SMTPPort || hop.Port == 0)
 	for _, key := range []string{hop.Endpoint(), hop.Name} {
-		activity := h.activity[key]
+		activity, isKnown := h.activity[key]
+		if isFull && !isKnown {
+			continue
+		}
+
 		if attempt.status == statusSent {
 			activity.LastDelivery = at
 		} else {

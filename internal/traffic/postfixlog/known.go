@@ -32,6 +32,14 @@ func newAcquaintances() acquaintances {
 	return acquaintances{sources: nameSet{}, senders: nameSet{}, recipients: nameSet{}, domains: nameSet{}}
 }
 
+// maxAcquaintances is the number of known names from which outgoing mail adds no more. Only a flood reaches it, so those who
+// were known before stay known.
+const maxAcquaintances = 200_000
+
+func (k acquaintances) isFull() bool {
+	return len(k.sources)+len(k.senders)+len(k.recipients)+len(k.domains) >= maxAcquaintances
+}
+
 // addDelivery records that a message has reached a mailstore or another organization.
 func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 	original := attempt.message.original()

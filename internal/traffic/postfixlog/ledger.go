@@ -5,6 +5,7 @@ package postfixlog
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -16,8 +17,15 @@ import (
 	"carbonio-check/internal/x/recent"
 )
 
-// minRetryDelay is the time after which Postfix first retries a message (minimal_backoff_time).
-const minRetryDelay = 5 * time.Minute
+const (
+	// minRetryDelay is the time after which Postfix first retries a message (minimal_backoff_time).
+	minRetryDelay = 5 * time.Minute
+
+	// maxNewDestinations is the number of new routes and domains after which the idle ones are forgotten.
+	maxNewDestinations = 40_000
+	// maxIdleAttempts is the number of attempts after its last success from which a provider or a domain is idle.
+	maxIdleAttempts = 10_000
+)
 
 // A ledger is what is kept of the attempts. It does not change after the pass.
 type ledger struct {
@@ -40,6 +48,8 @@ type ledger struct {
 	lastStoredFor map[uint64]int
 	// lastSentTo holds the last delivery to another machine, by the hash of the recipient's domain.
 	lastSentTo map[uint64]moment
+	// keptDestinations is the number of routes and domains that were left when the idle ones were last forgotten.
+	keptDestinations int
 }
 
 // A routeHistory holds the successes of one route.
@@ -188,12 +198,39 @@ func (l *ledger) addDelivery(attempt *tracedAttempt) {
 		l.succeed(route{kind: RouteTransport}, attempt)
 		l.succeed(route{RouteProvider, attempt.hop.Provider()}, attempt)
 		l.addFinalDelivery(attempt, directionLocal, directionOut)
+
+		if l.countDestinations() >= l.keptDestinations+maxNewDestinations {
+			l.forgetIdleDestinations()
+		}
 	}
+}
+
+func (l *ledger) countDestinations() int { return len(l.routes) + len(l.lastSentTo) }
+
+// forgetIdleDestinations limits what a flood to ever new domains leaves behind. A provider or a domain with a kept failure
+// stays, because its last success may be what has ended that failure.
+func (l *ledger) forgetIdleDestinations() {
+	failedProviders, failedDomains := map[string]bool{}, map[uint64]bool{}
+	for _, attempts := range l.failures {
+		for _, attempt := range attempts {
+			failedProviders[parseFailure(attempt).provider()] = true
+			failedDomains[hash(delivery.DomainOf(attempt.recipient))] = true
+		}
+	}
+
+	isIdle := func(success moment) bool { return l.lastOutgoing.position-success.position >= maxIdleAttempts }
+	maps.DeleteFunc(l.routes, func(key route, history *routeHistory) bool {
+		return key.kind == RouteProvider && isIdle(history.lastSuccess) && !failedProviders[key.name]
+	})
+	maps.DeleteFunc(l.lastSentTo, func(domain uint64, success moment) bool { return isIdle(success) && !failedDomains[domain] })
+	l.keptDestinations = l.countDestinations()
 }
 
 // addFinalDelivery ends the refusals and the discards of the mail that comes the same way as a delivered message.
 func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) {
-	l.known.addDelivery(attempt)
+	if !slices.Contains(directions, directionOut) || !l.known.isFull() {
+		l.known.addDelivery(attempt)
+	}
 
 	original := attempt.message.original()
 	switch {

@@ -123,7 +123,7 @@ func read(ctx context.Context, host checks.Host, site Site, reach depth) (Log, e
 		Logins:         logins.NewTally(site.logins, now),
 		ClientsErr:     clientsErr,
 		ledger:         newLedger(site, now, relayHost, classifyClient),
-		addressees:     addresseeList{byAuthor: map[author][]addressee{}, hosted: nameSet{}},
+		addressees:     newAddresseeList(),
 		trustedSenders: trustedSenders{},
 	}
 	log.trace = newMailTrace(classifyClient, func(attempt *tracedAttempt) {
