@@ -99,7 +99,7 @@ var (
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
 	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
-		"Warn if one account has written to more different outside recipients than this in an hour.")
+		"Warn if one account, or one client without a login, has written to more different outside recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
 			"Unless you set this, their refusals do not count here.")
@@ -385,7 +385,9 @@ var sendersCheck = &checks.Check{
 	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +
 		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
 		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +
-		"The mail may be a newsletter. In that case, add a waiver with the account as its target.",
+		"A client that does not log in, such as an infected PC in mynetworks, counts for its IP address, " +
+		"but only with senders in domains that are not hosted here. " +
+		"The mail may be a newsletter. In that case, add a waiver with the account or the IP address as its target.",
 	Manual: "grep -o 'sasl_username=[^,]*' " + programs.MailLog + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
 	Remedy: checks.Fixf("Find out whether the account's owner meant to send this mail. If not, lock the account and change its password.").
 		InspectHere("grep sasl_username= %s | tail", programs.MailLog),
@@ -398,11 +400,16 @@ var sendersCheck = &checks.Check{
 			"the period, a pass and a note say so.", postfixlog.Day, amount.BinarySize(postfixlog.MaxDayBytes)),
 		"A recipient counts once Postfix has tried to pass the message on, so mail on hold does not. A distribution list " +
 			"is a local recipient, whoever its members are. Each alias that logs in or sends through webmail counts by itself.",
-		"Mail from local programs, and from other machines in mynetworks that do not log in, is not counted.",
+		"Mail from local programs is not counted. Nor is the mail of a client without a login if its sender is empty, as in a bounce, " +
+			"or in a hosted domain. Nodes, mailstores and filters are not such clients.",
+		"All machines behind a router or a gateway count as one client. If another mail server sends its own domains' mail " +
+			"through this one without a login, it counts as a client too.",
+		"If LDAP cannot be read, the hosted domains are those for which the log shows a mailstore. If it shows none, " +
+			"only logins are counted.",
 		"An overloaded syslog daemon loses lines, so the count may be too low.",
-		limits.Sentence("With fleet, an account's busiest hours on several MTAs are added if they fall within %s, and each has "+
+		limits.Sentence("With fleet, the busiest hours of an account or a client on several MTAs are added if they fall within %s, and each has "+
 			"%s recipients. A recipient may then count twice.", maxCombinedSpan, postfixlog.MinBusyRecipients),
-		limits.Sentence("Each MTA reports at most %s accounts, with the latest day (in UTC) on which each exceeded the limit.", postfixlog.MaxStoredHours),
+		limits.Sentence("Each MTA reports at most %s accounts and clients, with the latest day (in UTC) on which each exceeded the limit.", postfixlog.MaxStoredHours),
 	},
 }
 

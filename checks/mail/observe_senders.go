@@ -13,7 +13,7 @@ import (
 // sendersData holds no recipient's address.
 type sendersData struct {
 	Log postfixlog.Coverage `json:",omitzero"`
-	// Hours holds the busiest hour of each account on each day, with the most recipients first.
+	// Hours holds the busiest hour of each account or client on each day, with the most recipients first.
 	Hours []postfixlog.BusyHour `json:",omitempty"`
 }
 

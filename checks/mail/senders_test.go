@@ -106,6 +106,66 @@ func TestRecipientsOfAnAccountAreCounted(t *testing.T) {
 	}
 }
 
+func TestRecipientsOfAClientWithoutLoginAreCounted(t *testing.T) {
+	const (
+		pc, gateway = "unknown[10.0.0.77]", "gw[10.0.0.40]"
+		madeUp      = "s@made-up.test"
+		outside     = "r#@example.net"
+	)
+	sent := func(client, from, to string) string { return mailing(time.Hour, client, from, to, 101, accepted) }
+	inTwoParts := func(secondClient, secondSender string) string {
+		return mailing(time.Hour, pc, madeUp, outside, 60, accepted) + mailing(50*time.Minute, secondClient, secondSender, "r#@example.info", 41, accepted)
+	}
+	passedTo := func(relay string) string { return incoming(time.Minute, relay, accepted).times(1) }
+
+	var allDifferent string
+	for i := range 101 {
+		allDifferent += mailing(time.Hour-time.Duration(i)*time.Second, pc, fmt.Sprintf("s@d%d.test", i), fmt.Sprintf("r%d@example.net", i), 1, accepted)
+	}
+
+	for name, test := range map[string]struct{ log, wantClient string }{
+		"one made-up sender":          {sent(pc, madeUp, outside), "10.0.0.77"},
+		"senders that all differ":     {allDifferent, "10.0.0.77"},
+		"a sender without domain":     {sent(pc, "root", outside), "10.0.0.77"},
+		"IPv6":                        {sent("unknown[2001:db8::77]", madeUp, outside), "2001:db8::77"},
+		"behind a gateway or NAT":     {sent(gateway, madeUp, outside), "10.0.0.40"},
+		"bounced mail":                {mailing(time.Hour, pc, madeUp, outside, 101, "bounced (no)"), "10.0.0.77"},
+		"beside hosted senders":       {sent(pc, madeUp, outside) + mailing(50*time.Minute, pc, "ann@example.com", "s#@example.net", 60, accepted), "10.0.0.77"},
+		"only with hosted senders":    {inTwoParts(pc, "ann@example.com"), ""},
+		"two clients":                 {inTwoParts(gateway, madeUp), ""},
+		"exactly the limit":           {mailing(time.Hour, pc, madeUp, outside, 100, accepted), ""},
+		"bounces of a gateway":        {sent(gateway, "", outside), ""},
+		"incoming through a gateway":  {sent(gateway, madeUp, "u#@example.com"), ""},
+		"forwarded through a gateway": {sent(gateway, madeUp, outside+" via u#@example.com"), ""},
+		"forwarded by an alias table": {sent(outsider, madeUp, outside+" via u#@former.test"), ""},
+		"redirected through the mesh": {sent("localhost[127.0.0.1]", madeUp, outside), ""},
+		"relayed by a node":           {sent("mta1.example.com[10.0.0.12]", madeUp, outside), ""},
+		"an unlisted mailstore":       {sent(gateway, madeUp, outside) + passedTo(gateway+":7025"), ""},
+		"a filter on another machine": {sent(gateway, madeUp, outside) + passedTo(gateway+":10024"), ""},
+	} {
+		findings, stored := checkSenders(t, mailServer{log: test.log, domainStatus: "active"})
+		require.Len(t, findings, 1, name)
+		assert.NotRegexp(t, `example\.net|\.test`, stored, name)
+
+		if test.wantClient == "" {
+			assert.Equal(t, checks.Pass, findings[0].Status, "%s: %s", name, findings[0].Message)
+		} else {
+			assert.Equal(t, test.wantClient, findings[0].Target, name)
+			assert.Contains(t, findings[0].Message.String(), test.wantClient+" wrote to 101 outside recipients", name)
+		}
+	}
+}
+
+func TestAClientIsNotCountedWhileNoHostedDomainIsKnown(t *testing.T) {
+	log := mailing(time.Hour, "gw[10.0.0.40]", "s@made-up.test", "r#@example.net", 101, accepted)
+
+	findings, _ := checkSenders(t, mailServer{log: log})
+	assert.Equal(t, checks.Pass, findings[0].Status, findings[0].Message)
+
+	findings, _ = checkSenders(t, mailServer{log: log + incoming(time.Minute, ownStore, accepted).times(1)})
+	assert.Equal(t, checks.Warn, findings[0].Status, findings[0].Message)
+}
+
 func TestWithoutLDAPTheLogShowsTheLocalDomains(t *testing.T) {
 	log := mailing(time.Hour, webmail, "ann@example.com", "r#@example.net", 101, accepted) +
 		fromAnn(50*time.Minute, "u#@example.com", 101) + incoming(time.Minute, ownStore, accepted).times(1)
