@@ -16,8 +16,8 @@ type Deliveries struct {
 	activity map[string]HopActivity
 	// MailstoreRoute holds the last delivery to any mailstore, and the last deferral that named no server.
 	MailstoreRoute HopActivity
-	// hopByDeferredID holds the server that last deferred each message.
-	hopByDeferredID      recent.Map[string, delivery.Hop]
+	// hopByDeferredID holds the server that last deferred each message. A handle is small, and does not keep the line in memory.
+	hopByDeferredID      recent.Map[string, unique.Handle[delivery.Hop]]
 	LastDeliveryAnywhere time.Time
 	// LastRelease is when the administrator last released or requeued messages, which keep their old arrival time.
 	LastRelease time.Time
@@ -35,11 +35,13 @@ const (
 	// maxDeferredMessages limits the messages whose last server is remembered.
 	maxDeferredMessages = 100_000
 	// maxActivities is the number of entries from which no further mail server gets one. Only a flood reaches it.
-	maxActivities = 50_000
+	maxActivities = 25_000
 )
 
 func newDeliveries() Deliveries {
-	return Deliveries{activity: map[string]HopActivity{}, hopByDeferredID: recent.Map[string, delivery.Hop]{Limit: maxDeferredMessages}}
+	deliveries := Deliveries{activity: map[string]HopActivity{}}
+	deliveries.hopByDeferredID.Limit = maxDeferredMessages
+	return deliveries
 }
 
 func (h *Deliveries) add(attempt *tracedAttempt) {
@@ -61,8 +63,7 @@ func (h *Deliveries) add(attempt *tracedAttempt) {
 		if hop.Name == "" {
 			h.MailstoreRoute.LastDeferral = at
 		}
-		hop.Name = unique.Make(hop.Name).Value() // The name must not keep its whole line in memory.
-		h.hopByDeferredID.Put(attempt.queueID, hop)
+		h.hopByDeferredID.Put(attempt.queueID, unique.Make(hop))
 	}
 	if hop.Name == "" {
 		return
@@ -101,7 +102,11 @@ func (h *Deliveries) WithLoggedHop(failure delivery.Failure, queueID string) del
 		return failure
 	}
 
-	logged, _ := h.hopByDeferredID.Get(queueID)
+	var logged delivery.Hop
+	if handle, found := h.hopByDeferredID.Get(queueID); found {
+		logged = handle.Value()
+	}
+
 	if logged.Port != 0 && (failure.Hop.Name == "" || failure.Hop.Name == logged.Name) {
 		failure.Hop = logged
 	} else {

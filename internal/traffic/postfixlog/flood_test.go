@@ -100,7 +100,7 @@ func TestAFloodDoesNotReviveTheEndedFailuresOfAProvider(t *testing.T) {
 		flood.send("bounced (host mx."+domain+"[198.51.100.1] said: 550 5.7.1 Your IP is blocked (in reply to MAIL FROM command))", domain)
 	}
 	flood.send(delivered, "ended.example")
-	flood.floodUpTo(40_000)
+	flood.floodUpTo(maxNewDestinations)
 
 	log, _ := flood.read(t)
 	streaks := log.sortFailures(t.Context(), Lookups{}).providerStreaks()

@@ -22,9 +22,9 @@ const (
 	minRetryDelay = 5 * time.Minute
 
 	// maxNewDestinations is the number of new routes and domains after which the idle ones are forgotten.
-	maxNewDestinations = 40_000
+	maxNewDestinations = 20_000
 	// maxIdleAttempts is the number of attempts after its last success from which a provider or a domain is idle.
-	maxIdleAttempts = 10_000
+	maxIdleAttempts = 5000
 )
 
 // A ledger is what is kept of the attempts. It does not change after the pass.

@@ -65,6 +65,28 @@ type addressee struct {
 	domain, senderDomain domainHash
 }
 
+// addresseeBlocks is a list in parts. One slice would be in memory twice whenever it grows.
+type addresseeBlocks [][]addressee
+
+// minFullBlock is the length from which a block is not made larger.
+const minFullBlock = 4096
+
+func (b addresseeBlocks) with(added addressee) addresseeBlocks {
+	last := len(b) - 1
+	if last < 0 || len(b[last]) == cap(b[last]) && len(b[last]) >= minFullBlock {
+		return append(b, []addressee{added})
+	}
+	b[last] = append(b[last], added)
+	return b
+}
+
+func (b addresseeBlocks) count() (count int) {
+	for _, block := range b {
+		count += len(block)
+	}
+	return count
+}
+
 // A domainHash stands for a domain. It can be short, because it is compared only with those of the hosted domains.
 type domainHash uint32
 
@@ -81,7 +103,7 @@ type author struct {
 // addresseeList holds the recipients of messages under their first queue ID. Which of them count is decided after the pass,
 // when the hosted domains are known.
 type addresseeList struct {
-	byAuthor map[author][]addressee
+	byAuthor map[author]addresseeBlocks
 	// hosted holds the domains for which the log shows a mailstore.
 	hosted map[domainHash]bool
 	// ownServers holds the mailstores and filters in the log. The run's list of nodes may lack them.
@@ -89,7 +111,7 @@ type addresseeList struct {
 }
 
 func newAddresseeList() addresseeList {
-	return addresseeList{byAuthor: map[author][]addressee{}, hosted: map[domainHash]bool{}, ownServers: map[netip.Addr]bool{}}
+	return addresseeList{byAuthor: map[author]addresseeBlocks{}, hosted: map[domainHash]bool{}, ownServers: map[netip.Addr]bool{}}
 }
 
 func (a addresseeList) add(attempt *tracedAttempt) {
@@ -108,7 +130,7 @@ func (a addresseeList) add(attempt *tracedAttempt) {
 
 	// The members of a list, and the address to which a colleague forwards, are not the account's choice.
 	address := strings.ToLower(cmp.Or(attempt.originalRecipient, attempt.recipient))
-	a.byAuthor[writer] = append(a.byAuthor[writer], addressee{
+	a.byAuthor[writer] = a.byAuthor[writer].with(addressee{
 		contact:      contact{attempt.message.arrival.UnixNano(), hash(address)},
 		domain:       hashDomain(address),
 		senderDomain: hashDomain(attempt.message.sender),
@@ -148,18 +170,20 @@ func (a addresseeList) findSender(writer author, defaultDomain string) (_ Sender
 // groupBySender returns each sender's messages to outside recipients.
 func (a addresseeList) groupBySender(defaultDomain string) map[Sender][]contact {
 	bySender := map[Sender][]contact{}
-	for writer, recipients := range a.byAuthor {
+	for writer, blocks := range a.byAuthor {
 		sender, isCounted := a.findSender(writer, defaultDomain)
 		if !isCounted {
 			continue
 		}
 
-		contacts := slices.Grow(bySender[sender], len(recipients))
-		for _, recipient := range recipients {
-			// The site's own applications send their invoices and newsletters without a login.
-			isFromApplication := sender.Client.IsValid() && a.hosted[recipient.senderDomain]
-			if !a.hosted[recipient.domain] && !isFromApplication {
-				contacts = append(contacts, recipient.contact)
+		contacts := slices.Grow(bySender[sender], blocks.count())
+		for _, block := range blocks {
+			for _, recipient := range block {
+				// The site's own applications send their invoices and newsletters without a login.
+				isFromApplication := sender.Client.IsValid() && a.hosted[recipient.senderDomain]
+				if !a.hosted[recipient.domain] && !isFromApplication {
+					contacts = append(contacts, recipient.contact)
+				}
 			}
 		}
 		bySender[sender] = contacts

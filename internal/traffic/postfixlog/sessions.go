@@ -49,7 +49,12 @@ func (t *mailTrace) sessionOf(line logLine) *smtpSession {
 // beginMessage returns a new message of the line's session.
 func (t *mailTrace) beginMessage(line logLine) *tracedMessage {
 	session := t.sessionOf(line)
-	message := &tracedMessage{client: t.classifyClient(session.address), address: session.address, listener: line.listener, arrival: line.at}
+	message := &tracedMessage{
+		client:   t.classifyClient(session.address),
+		address:  session.address,
+		listener: strings.Clone(line.listener), // The name must not keep its whole line in memory.
+		arrival:  line.at,
+	}
 	session.messages = recent.Append(session.messages, message, lookahead)
 	return message
 }
