@@ -54,8 +54,8 @@ var recheckSetting = &checks.Setting[platform.Duration]{
 	Key:     notifySection + ".recheck_after",
 	Default: platform.Duration(time.Minute),
 	Unit:    "a duration, such as 2m",
-	Doc: "How long a run with --notify waits before it looks again at a new failure or unknown result. With 0s, or without " +
-		"a recipient, it reports what it has found at once.",
+	Doc: "How long a run with --notify waits before it looks again at a new failure or unknown result. With 0s, it reports " +
+		"what it has found at once. Without a recipient, the run waits only if you set this.",
 	Within: checks.Between(0, platform.Duration(5*time.Minute)),
 }
 
@@ -81,13 +81,22 @@ func LoadNotify(suite checks.Suite, paths []string) (Notify, error) {
 	}
 
 	scope := loaded.Scope()
+	channels := slices.Concat(
+		webhookSetting.Value(scope).Channels(loaded.ReadSecret),
+		mailSetting.Value(scope).Channels(loaded.ReadSecret),
+	)
+
+	// A run without a recipient wakes nobody, and may be a cron line whose timeout(1) is shorter than the default pause.
+	// Setting.Given would miss a user who has written the default value.
+	recheckAfter := time.Duration(recheckSetting.Value(scope))
+	if _, isExplicit := scope.Settings[recheckSetting.Name()]; !isExplicit && len(channels) == 0 {
+		recheckAfter = 0
+	}
+
 	return Notify{
-		Channels: slices.Concat(
-			webhookSetting.Value(scope).Channels(loaded.ReadSecret),
-			mailSetting.Value(scope).Channels(loaded.ReadSecret),
-		),
+		Channels:     channels,
 		Style:        styleSetting.Value(scope),
-		RecheckAfter: time.Duration(recheckSetting.Value(scope)),
+		RecheckAfter: recheckAfter,
 		Heartbeat:    heartbeatSetting.Value(scope),
 		ReadSecret:   loaded.ReadSecret,
 	}, nil

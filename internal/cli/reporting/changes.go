@@ -92,6 +92,15 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}
 }
 
+// lastRun returns the previous run, or the zero Run if there is none that can be read.
+func (p *Publisher) lastRun(result report.Report) history.Run {
+	if p.store == nil {
+		return history.Run{}
+	}
+	previous, _, _ := p.readPreviousRun(result) // The comparison warns of an error.
+	return previous
+}
+
 // warnNotCompared explains why the whole report is shown.
 // An unusable state directory only prevents the comparison with the previous run; it does not stop the run.
 func (p *Publisher) warnNotCompared(reason error) {

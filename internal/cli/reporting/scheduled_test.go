@@ -276,6 +276,34 @@ func TestThereIsNoPauseWithoutARecipient(t *testing.T) {
 	}
 }
 
+func TestAnExplicitPauseNeedsNoRecipient(t *testing.T) {
+	// One minute is also the default.
+	for _, pause := range []time.Duration{6 * time.Second, time.Minute} {
+		config := skipSection + "notify:\n  recheck_after: " + pause.String() + "\n" + heartbeatSection
+
+		for _, timer := range []notify.Timer{notify.NodeTimer, notify.OutagesTimer} {
+			simulate(t, config, func(t *testing.T, s *site) {
+				run := func(scenes ...scene) runResult { return s.run(t.Context(), timer, scenes) }
+				before := run(healthy)
+				require.NotEqual(t, app.ExitStatus(1), before.err)
+
+				passing := run(postfixStopped, healthy)
+				assert.Equal(t, pause, passing.took)
+				assert.Equal(t, before.err, passing.err)
+				assert.Empty(t, passing.stdout)
+				assert.Len(t, passing.heartbeats, 1)
+
+				lasting := run(postfixStopped)
+				assert.Equal(t, 2, lasting.looks)
+				assert.Equal(t, app.ExitStatus(1), lasting.err)
+				assert.Contains(t, lasting.stdout, "carbonio-postfix on mail.example.com is stopped")
+
+				assert.Zero(t, run(postfixStopped).took, "a known failure is not checked twice")
+			})
+		}
+	}
+}
+
 func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {
 	simulate(t, fullConfig, func(t *testing.T, s *site) {
 		s.failNext([]string{"451 4.3.0 try again later", fakemail.Drop}, []int{http.StatusServiceUnavailable, http.StatusTooManyRequests})

@@ -46,12 +46,12 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 
 	started := time.Now()
 	outcome, err := n.look(ctx, n.timeLeft(), roundTrips)
-	if err != nil || n.config.RecheckAfter == 0 || len(n.config.Channels) == 0 || outcome.Report.Run.Interrupted {
+	if err != nil || n.config.RecheckAfter == 0 || outcome.Report.Run.Interrupted {
 		return outcome, err
 	}
 	firstEnded := time.Now()
 
-	first := unconfirmedChanges(outcome.updates)
+	first := unconfirmedChanges(n.pendingUpdates(publisher, outcome))
 	pause := n.config.RecheckAfter
 	for needsLook := len(first) > 0; needsLook; {
 		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started), roundTrips)
@@ -63,7 +63,7 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 		outcome = later
 
 		pause = min(pause, maxStartWait-time.Since(firstEnded))
-		needsLook = pause > 0 && mayWaitForStart(unconfirmedChanges(outcome.updates))
+		needsLook = pause > 0 && mayWaitForStart(unconfirmedChanges(n.pendingUpdates(publisher, outcome)))
 	}
 
 	publisher.vanished = describeVanished(first, outcome.Report)
@@ -134,6 +134,17 @@ func hasReachedDeadline(node runner.Node) bool {
 	return slices.ContainsFunc(node.Observations, func(observation checks.Observation) bool {
 		return observation.Unseen != nil && observation.Unseen.Code == checks.CodeRunDeadline
 	})
+}
+
+// pendingUpdates returns what the outcome means for each channel. Without a channel, the news goes to the output.
+func (n notifier) pendingUpdates(publisher *Publisher, outcome Outcome) []*channelUpdate {
+	if len(n.config.Channels) > 0 {
+		return outcome.updates
+	}
+
+	previous := publisher.lastRun(outcome.Report)
+	_, changes := previous.AdvanceBy(outcome.Report, n.opts.rules())
+	return []*channelUpdate{{previous: previous, changes: changes}}
 }
 
 // unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has
