@@ -177,7 +177,8 @@ var webmailCheck = &checks.Check{
 		"The pages' first requests were read in the vendor's sources, and have never met a real server. Their content is not read.",
 		limits.Sentence("The proxy resolves the public name as any program does, so /etc/hosts comes before DNS. It tries "+
 			"at most %s addresses, and waits %s. No response, or another device's page, is no problem, because many "+
-			"routers do not loop back.", maxPublicAddresses, publicTimeout),
+			"routers do not loop back. Where the login page responds, it also reads the certificate of port 993, for "+
+			"certificate.names.", maxPublicAddresses, publicTimeout),
 		"It knows that a mailbox is starting only if that mailstore takes part in the run, and on Ubuntu 22.04 and " +
 			"RHEL 8 only while the init script runs.",
 	},

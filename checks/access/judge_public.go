@@ -75,6 +75,12 @@ func (j publicJudge) markCertificate(finding checks.Finding) checks.Finding {
 		finding.Marks.Add(mark.ServesOwnCertificate)
 	case len(pages) > 0 && len(known) >= len(j.scope.Topology.NodesWith(platform.ComponentProxy)):
 		finding.Marks.Add(mark.ServesOtherCertificate)
+		if xslices.All(pages, func(r publicResponse) bool { return j.isGood(r.Certificate) }) {
+			finding.Marks.Add(mark.ServesGoodCertificate)
+		}
+		if slices.ContainsFunc(pages, j.passesIMAPOn) {
+			finding.Marks.Add(mark.ServesOwnCertificateForIMAP)
+		}
 	}
 	return finding
 }
@@ -106,9 +112,22 @@ func (j publicJudge) judge() checks.Finding {
 
 func (j publicJudge) hasExpired(c certificate) bool { return !c.Until.IsZero() && j.at.After(c.Until) }
 
-// isOwn reports whether a proxy presents the certificate itself, so that the subject certificate judges it.
+// isGood reports whether browsers have no known reason to reject the certificate. Its issuer may be a private CA.
+func (j publicJudge) isGood(c certificate) bool {
+	return !c.Until.IsZero() && !j.hasExpired(c) && !c.IsMisnamed && !c.IsStaging
+}
+
+// passesIMAPOn reports whether mail clients get a proxy's own certificate at the response's address.
+func (j publicJudge) passesIMAPOn(r publicResponse) bool {
+	return !r.IMAPCertificate.Until.IsZero() && j.isOwn(r.IMAPCertificate)
+}
+
+// isOwn reports whether a proxy presents the certificate itself, so that the subject certificate judges it. The time alone
+// cannot tell, because some CAs end all certificates of a day at the same second.
 func (j publicJudge) isOwn(c certificate) bool {
-	return slices.ContainsFunc(j.ownCertificates, func(own certificate) bool { return own.Until.Equal(c.Until) })
+	return slices.ContainsFunc(j.ownCertificates, func(own certificate) bool {
+		return own.Until.Equal(c.Until) && own.IsMisnamed == c.IsMisnamed
+	})
 }
 
 func (j publicJudge) failForExpiry(response publicResponse, isEverywhere bool) checks.Finding {

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -46,6 +47,8 @@ type publicResponse struct {
 	Certificate certificate
 	// IsLoginPage is set if the page has the title of this proxy's login page.
 	IsLoginPage bool `json:",omitempty"`
+	// IMAPCertificate is the one that IMAPS presents at the address of a login page.
+	IMAPCertificate certificate `json:",omitzero"`
 }
 
 // A certificate holds the facts about the one that a server has presented. It is zero without TLS.
@@ -99,6 +102,9 @@ func observePublicName(ctx context.Context, host checks.Host, target checks.Targ
 	for i, address := range addresses {
 		requests.Go(func() {
 			responses[i] = requestLoginPage(ctx, host.Network, name, netip.AddrPortFrom(address, port), findTitle(page))
+			if responses[i].IsLoginPage {
+				responses[i].IMAPCertificate = fetchIMAPCertificate(ctx, host.Network, name, address)
+			}
 		})
 	}
 	requests.Wait()
@@ -150,6 +156,20 @@ func requestLoginPage(ctx context.Context, network checks.Network, name string, 
 		return err
 	})
 	return response
+}
+
+// fetchIMAPCertificate returns the certificate that mail clients get at a public address, or the zero value if they get none.
+// Many a reverse proxy has only webmail, and the router beside it passes the other ports to the server.
+func fetchIMAPCertificate(ctx context.Context, network checks.Network, name string, address netip.Addr) (presented certificate) {
+	endpoint := dial.Endpoint{Address: netip.AddrPortFrom(address, protocols[logins.IMAP].tlsPort)}
+
+	_, _ = endpoint.Converse(ctx, network, name, publicTimeout, func(conn net.Conn) error {
+		secured := dial.UnverifiedTLS(conn, name)
+		err := secured.HandshakeContext(ctx)
+		presented = examineCertificate(secured, name)
+		return err
+	})
+	return presented
 }
 
 var titlePattern = lazyregexp.New(`(?i)<title>([^<]*)</title>`)

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 )
@@ -113,6 +114,31 @@ func TestTheProxysOwnCertificateIsNotReportedAgain(t *testing.T) {
 	server.handlers[ownAddress(443)] = handler
 
 	assert.Equal(t, checks.Pass, server.judge(t, webmailCheck, publicTarget).Status)
+}
+
+func TestWhoseCertificateUsersGet(t *testing.T) {
+	inner, outer := frontServer{name: "inner.example"}.handler(t), frontServer{}.handler(t)
+	good := []mark.Trait{mark.ServesOtherCertificate, mark.ServesGoodCertificate}
+
+	for name, test := range map[string]struct {
+		webmail, imap func(net.Conn)
+		want          []mark.Trait
+	}{
+		"a proxy for both":       {outer, outer, good},
+		"a proxy without IMAP":   {outer, nil, good},
+		"IMAP passes by":         {outer, inner, append(good, mark.ServesOwnCertificateForIMAP)},
+		"TCP passes through":     {inner, inner, []mark.Trait{mark.ServesOwnCertificate}},
+		"an expired certificate": {frontServer{hasExpired: true}.handler(t), nil, []mark.Trait{mark.ServesOtherCertificate}},
+	} {
+		server := newServerWithPublicName()
+		server.handlers[ownAddress(443)] = inner
+		server.handlers["192.0.2.11:443"] = test.webmail
+		if test.imap != nil {
+			server.handlers["192.0.2.11:993"] = test.imap
+		}
+
+		assert.Equal(t, test.want, server.judge(t, webmailCheck, publicTarget).Marks.Traits(), name)
+	}
 }
 
 func FuzzFindTitle(f *testing.F) {

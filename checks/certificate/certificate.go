@@ -162,6 +162,10 @@ var hostnamesCheck = &checks.Check{
 	Probes: []checks.AnyProbe{filesProbe, portProbe},
 	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck},
+	Limits: []string{
+		"The proxy's own certificate is skipped if access.webmail, in the same run, gets a good one from a reverse proxy or " +
+			"load balancer, unless port 993 there presents the proxy's own. \"outages\" skips it if the setting loadbalancer covers the proxy.",
+	},
 }
 
 var remainingValidityMetric = &checks.Metric{

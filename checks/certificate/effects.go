@@ -75,6 +75,8 @@ func (n nodeCertificates) withEffectsOfFile(finding checks.Finding, file certFil
 
 // withEffectsOfNames returns the problem of the names in the certificate that the proxy presents, with its effects.
 func withEffectsOfNames(finding checks.Finding, port portResult) checks.Finding {
+	finding.Marks.Add(mark.OfServedNames)
+
 	state, evidence := flawIncomplete, "the certificate is not valid for "+port.Target.Ask.Name
 	if finding.Status == checks.Warn {
 		state = flawDistrusted

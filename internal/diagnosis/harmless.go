@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
@@ -43,6 +44,12 @@ func (d *diagnosis) skipHarmlessProblems() {
 		if !isCause {
 			*finding = outages.LeaveToFullRun(*finding)
 		}
+	}
+}
+
+func (d *diagnosis) skipNamesBehindBalancer() {
+	if outages.IsSelectedBy(d.Selection.RequestedNames()) {
+		availability.LeaveNamesToFullRun(d.Scope, judged.Findings(d.Outputs))
 	}
 }
 

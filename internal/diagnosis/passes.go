@@ -48,6 +48,8 @@ var passes = []pass{
 	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
 	// After effects, which show whether users notice the loss.
 	{name: "standbys", run: (*diagnosis).skipLostStandbys},
+	// After effects, so that the services are not said to work with a certificate that users may get.
+	{name: "inner names", run: (*diagnosis).skipNamesBehindBalancer},
 	// Last before collect, so that the passes above see only the causes that the judges have named.
 	{name: "bridges", run: (*diagnosis).bridgeUnselectedCauses},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.

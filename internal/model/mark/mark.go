@@ -59,6 +59,12 @@ const (
 	// ServesOwnCertificate and ServesOtherCertificate mark a request to the public name, by whose certificate it got.
 	ServesOwnCertificate   Trait = "serves the proxy's certificate"
 	ServesOtherCertificate Trait = "serves another certificate"
+	// ServesGoodCertificate is added to ServesOtherCertificate if that certificate is current, and valid for the public name.
+	ServesGoodCertificate Trait = "serves a good certificate"
+	// ServesOwnCertificateForIMAP is added to ServesOtherCertificate if IMAP at the public name still has the proxy's own.
+	ServesOwnCertificateForIMAP Trait = "serves the proxy's certificate for IMAP"
+	// OfServedNames marks a problem of the names in the certificate that a proxy presents.
+	OfServedNames Trait = "of the served names"
 	// InTransition marks the unknown state of a unit that is starting or stopping. It explains failures as if it were one.
 	InTransition Trait = "in transition"
 	// JustStarted marks a transition that is over, except that Consul may not have noticed. It is reported only if so.
