@@ -91,7 +91,8 @@ func (r Report) hasReachedNoNode() bool {
 	})
 }
 
-// explainCounts is like describeCounts, but also says what has stopped if no line of a service does.
+// explainCounts is like describeCounts, but also says what has stopped if no line of a service does. If all services work,
+// it says what the other problems affect too, because nothing else on the last screen may explain the verdict.
 func explainCounts(report Report) string {
 	isHarmed := func(service serviceResult) bool {
 		return service.State == userservice.Broken || service.State == userservice.Degraded
@@ -99,22 +100,26 @@ func explainCounts(report Report) string {
 	if len(report.Services) == 0 || slices.ContainsFunc(report.Services, isHarmed) {
 		return describeCounts(report)
 	}
+	allWork := xslices.All(report.Services, func(service serviceResult) bool { return service.State == userservice.Works })
 
 	var stopped []string
+	var failures []*problemEntry
 	for _, entry := range report.overview().entries() {
 		results := entry.allResults()
 		if i := slices.IndexFunc(results, func(result Result) bool { return result.Stopped }); i >= 0 {
 			stopped = xslices.AppendMissing(stopped, results[i].newsHeadline().Problem)
+		} else if allWork && entry.status == checks.Fail {
+			failures = append(failures, entry)
 		}
 	}
-	return formatCounts(report, stopped)
+	return formatCounts(report, describeAffected(report, failures), stopped)
 }
 
 // describeCounts returns a text such as "8 problems, 10 warnings". The numbers are those of the entries that the report
 // lists. Passes are counted only if nothing failed. If nothing was checked, it returns the reasons instead.
-func describeCounts(report Report) string { return formatCounts(report, nil) }
+func describeCounts(report Report) string { return formatCounts(report, nil, nil) }
 
-func formatCounts(report Report, stopped []string) string {
+func formatCounts(report Report, affected, stopped []string) string {
 	if report.Verdict == runner.VerdictNothingChecked {
 		return explainNothingChecked(report.Coverage.Skipped)
 	}
@@ -124,14 +129,10 @@ func formatCounts(report Report, stopped []string) string {
 
 	var parts []string
 	if counts.problems > 0 {
-		parts = append(parts, english.Count(counts.problems, "problem"))
+		parts = append(parts, countWithHeadlines(counts.problems, "problem", affected))
 	}
 	if counts.outages > 0 {
-		text := english.Count(counts.outages, "outage")
-		if len(stopped) > 0 {
-			text += " (" + listWithAnd(stopped, 1) + ")"
-		}
-		parts = append(parts, text)
+		parts = append(parts, countWithHeadlines(counts.outages, "outage", stopped))
 	}
 	if count := len(overview.waivedOutages); count > 0 {
 		parts = append(parts, english.Count(count, "accepted outage"))
@@ -153,6 +154,14 @@ func formatCounts(report Report, stopped []string) string {
 		parts = append(parts, fmt.Sprintf("%d passed", report.Summary.Pass))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// countWithHeadlines returns a text such as "1 outage (Consul has no leader)".
+func countWithHeadlines(count int, noun string, headlines []string) string {
+	if len(headlines) == 0 {
+		return english.Count(count, noun)
+	}
+	return english.Count(count, noun) + " (" + listWithAnd(headlines, 1) + ")"
 }
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.

@@ -36,7 +36,7 @@ func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		candidates := []string{runner.AllChecksKeyword + "\tAll checks"}
 		if !cmd.HasParent() {
-			candidates = append(candidates, observe.OutagesKeyword+"\tOnly whether users can use their mail")
+			candidates = append(candidates, observe.OutagesKeyword+"\tWhether mail, webmail and Carbonio's programs work")
 		}
 		for _, module := range suite.Modules() {
 			candidates = append(candidates, module.Name+"\t"+subjects.Describe(module.Name))

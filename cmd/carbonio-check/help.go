@@ -22,8 +22,9 @@ import (
 const subjectsTopic = "subjects"
 
 const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
-	"mail and contacts no external host, so it can be repeated every few minutes. It also fails if Consul has no leader, " +
-	"or if a PostgreSQL, Kafka or ZooKeeper cluster that this node belongs to has stopped or has two leaders."
+	"mail and contacts no external host, so it can be repeated every few minutes. It also fails if another program of " +
+	"Carbonio is down, if Consul has no leader, or if a PostgreSQL, Kafka or ZooKeeper cluster that this node belongs to has " +
+	"stopped or has two leaders."
 
 // addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
 // only as arguments of the root command.
@@ -96,7 +97,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 	// These names are arguments of the root command.
 	summaries := map[string]string{
 		runner.AllChecksKeyword: "Run all checks on this node",
-		observe.OutagesKeyword:  "Check only whether mail and webmail work on this node",
+		observe.OutagesKeyword:  "Check whether mail, webmail and Carbonio's programs work here",
 		upgradeSubject:          "Check whether Carbonio can be upgraded, and list the steps",
 	}
 	for _, cmd := range root.Commands() {
