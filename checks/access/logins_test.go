@@ -544,3 +544,19 @@ func TestASuspendedAddressOfSeveralUsersWarns(t *testing.T) {
 		assert.Equal(t, test.want != allWork, isNamed, name)
 	}
 }
+
+func TestLoginsKeepWhyARotatedLogWasNotRead(t *testing.T) {
+	for _, path := range []string{programs.NginxLog, programs.MailLog} {
+		server := newTestServer()
+		server.writeLog(path, "")
+		server.writeLog(path+".1.xz", "")
+
+		params := loginsParams{components: clientComponents}
+		data, err := observeLogins(t.Context(), server.host(t), checks.Target[loginsParams]{Ask: params})
+		require.NoError(t, err)
+
+		stored, err := json.Marshal(data.Coverage)
+		require.NoError(t, err)
+		assert.Contains(t, string(stored), `"Omission":"unreadable"`, path)
+	}
+}

@@ -82,6 +82,9 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 	switch {
 	case !ok:
 		return trafficCheck.UnknownFromProbe(result, mta)
+	case data.Log.Path == "" && data.Log.Omission != "":
+		return trafficCheck.Skip(result, mta, "the mail log has no Postfix lines from this host since its rotation, and %s",
+			data.Log.Omission.Describe())
 	case data.Log.Path == "" && data.Log.IsCut:
 		return trafficCheck.Skip(result, mta, "the last %s of the mail log have no recent Postfix lines from this host",
 			amount.BinarySize(maillog.MaxBytes))

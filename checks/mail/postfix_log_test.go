@@ -1,7 +1,9 @@
 package mail
 
 import (
+	"encoding/binary"
 	"fmt"
+	"maps"
 	"net/netip"
 	"strings"
 	"testing"
@@ -137,6 +139,23 @@ func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
 
 	finding = findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))
 	assert.Contains(t, finding.Message.String(), "MiB of the mail log have no recent")
+}
+
+func TestTrafficNamesARotatedFileThatWasNotRead(t *testing.T) {
+	// The last four bytes of a compressed file state the size of its text.
+	large := binary.LittleEndian.AppendUint32(make([]byte, 1<<20), 82<<20)
+
+	for want, rotated := range map[string]fstest.MapFS{
+		"is too large to unpack": {"var/log/carbonio.log.1.gz": {Data: large, ModTime: time.Now()}},
+		"could not be read":      {"var/log/carbonio.log.1.xz": {ModTime: time.Now()}},
+	} {
+		host := mtaWithTraffic("", 0)
+		maps.Copy(host.Files.(fstest.MapFS), rotated)
+
+		finding := findingOnMTA(t, trafficCheck, host)
+		assert.Equal(t, checks.Skip, finding.Status)
+		assert.Equal(t, "the mail log has no Postfix lines from this host since its rotation, and the rotated file "+want, finding.Message.String())
+	}
 }
 
 // The addresses are written as Postfix 3.7 logs them. TestMailLogCannotBeForged in fixtures/real shows that.

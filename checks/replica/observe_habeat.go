@@ -206,6 +206,9 @@ func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error)
 		return log.Modified.UTC().Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
 	}
 
+	if log.Omission != "" {
+		return time.Time{}, fmt.Errorf("%s contains no completed run since its rotation, and %s", habeatLogPath, log.Omission.Describe())
+	}
 	if log.IsCut {
 		return time.Time{}, fmt.Errorf("the last %s of %s contain no completed run", amount.BinarySize(maxLogTailBytes), habeatLogPath)
 	}

@@ -417,6 +417,13 @@ func TestObserveHabeat(t *testing.T) {
 		observeAsJSON(t, habeatProbe, host, targets[0]))
 }
 
+func TestHabeatLogNamesARotatedFileThatWasNotRead(t *testing.T) {
+	files := fstest.MapFS{"var/log/habeat.log": {ModTime: time.Now()}, "var/log/habeat.log.1.xz": {ModTime: time.Now()}}
+
+	_, err := findLastHabeatRun(t.Context(), checks.Host{Files: files})
+	require.ErrorContains(t, err, "no completed run since its rotation, and the rotated file could not be read")
+}
+
 func TestObserveActivate(t *testing.T) {
 	file := carbonio.Output("activateReplica/activateReplica.yml")
 

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/logtail"
 )
 
 func TestABusyLogReportsThePeriodThatWasRead(t *testing.T) {
@@ -38,4 +39,14 @@ func TestABusyLogReportsThePeriodThatWasRead(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestARotatedLogThatWasNotReadIsNamed(t *testing.T) {
+	files := fstest.MapFS{programs.MailboxLog[1:]: {ModTime: time.Now()}, programs.MailboxLog[1:] + ".1.xz": {ModTime: time.Now()}}
+	host := checks.Host{Files: files, Machine: checkstest.FakeMachine{}}
+
+	matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{File: programs.MailboxLog}})
+	require.NoError(t, err)
+	require.Len(t, matches, 1)
+	assert.Equal(t, logtail.Unreadable, matches[0].Omission)
 }

@@ -93,9 +93,13 @@ func (j logJudge) judgeLog(result logResult) []checks.Finding {
 	}
 
 	if i := slices.IndexFunc(matches, func(match logSignatureMatch) bool { return match.Covered != nil }); i >= 0 {
+		var reason string
+		if omission := matches[i].Omission; omission != "" {
+			reason = " because " + omission.Describe()
+		}
 		return []checks.Finding{logsCheck.Pass(result, target,
-			"%s on %s shows no known errors in the last %s; older entries were not read",
-			result.Target.Ask.describe(), node, amount.Age(*matches[i].Covered))}
+			"%s on %s shows no known errors in the last %s; older entries were not read%s",
+			result.Target.Ask.describe(), node, amount.Age(*matches[i].Covered), reason)}
 	}
 	return []checks.Finding{logsCheck.Pass(result, target,
 		"the latest entries in %s on %s contain no known errors", result.Target.Ask.describe(), node)}

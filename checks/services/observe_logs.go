@@ -54,6 +54,8 @@ type logSignatureMatch struct {
 	// Covered is the period that was read, if the last hour was too long to read. It is set only on a last element
 	// without a pattern, because the probe's data is stored as a list.
 	Covered *time.Duration `json:"covered,omitempty"`
+	// Omission is set beside Covered if the period begins at a rotation.
+	Omission logtail.Omission `json:",omitempty"`
 }
 
 // distinctLogSources returns every log that is searched for known fault messages, without duplicates.
@@ -131,7 +133,7 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 		matches = append(matches, findRepeatedErrors(ctx, host, log.text)...)
 	}
 	if log.isCut {
-		matches = append(matches, logSignatureMatch{Covered: &log.covered})
+		matches = append(matches, logSignatureMatch{Covered: &log.covered, Omission: log.omission})
 	}
 	return matches, nil
 }
@@ -172,8 +174,9 @@ type recentLog struct {
 	// runs is empty for a file.
 	runs []journal.Run
 	// isCut is set if the hour has more entries than were read. Those that were read span the period covered.
-	isCut   bool
-	covered time.Duration
+	isCut    bool
+	covered  time.Duration
+	omission logtail.Omission
 }
 
 // readRecentFile returns the last hour of a log, up to maxLogTailBytes.
@@ -190,7 +193,8 @@ func readRecentFile(ctx context.Context, host checks.Host, source logSource) (re
 		var text strings.Builder
 		coverage, err := logtail.Read(ctx, host.Files, query, func(line logtail.Line) { text.WriteString(line.Text + "\n") })
 		if !errors.Is(err, logtail.ErrUnknownZone) {
-			return recentLog{text: text.String(), isCut: coverage.IsCut, covered: max(0, query.Now.Sub(coverage.Start))}, err
+			covered := max(0, query.Now.Sub(coverage.Start))
+			return recentLog{text: text.String(), isCut: coverage.IsCut, covered: covered, omission: coverage.Omission}, err
 		}
 	}
 

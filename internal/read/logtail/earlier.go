@@ -15,8 +15,13 @@ import (
 	"time"
 )
 
-// errSizeUnusable is the error for a compressed file that is too large, or does not have the size that it states.
-var errSizeUnusable = errors.New("the size of the compressed file is unusable")
+// maxCompressionRatio is the most that gzip can achieve.
+const maxCompressionRatio = 1032
+
+var (
+	errTooLarge  = errors.New("the log is too large to be read from its end")
+	errWrongSize = errors.New("the compressed file does not have the size that it states")
+)
 
 // A span is a range of a file's text.
 type span struct {
@@ -44,9 +49,14 @@ func openSpan(files fs.FS, path string, maxUnpackedBytes int64) (span, error) {
 		whole.end = int64(binary.LittleEndian.Uint32(size[:]))
 		whole.endsFile = true
 
-		if err != nil || max(whole.end, info.Size()) > maxUnpackedBytes {
+		switch {
+		case err != nil, whole.end > max(maxUnpackedBytes, maxCompressionRatio*info.Size()):
+			// A truncated file ends in arbitrary bytes.
 			file.Close()
-			return span{}, errSizeUnusable
+			return span{}, errWrongSize
+		case max(whole.end, info.Size()) > maxUnpackedBytes:
+			file.Close()
+			return span{}, errTooLarge
 		}
 	}
 	return whole, nil
@@ -76,7 +86,7 @@ func (s span) scan(ctx context.Context, visit func(line string)) error {
 		return err
 	}
 	if _, err := io.CopyN(io.Discard, unpacked, 1); s.endsFile && !errors.Is(err, io.EOF) {
-		return errSizeUnusable
+		return errWrongSize
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package logtail
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
@@ -32,7 +33,10 @@ func TestLinesBeforeTheEndAreReadOnceAndInOrder(t *testing.T) {
 	damaged := packed(lines(30_000, 20_000))
 	clear(damaged.Data[10:40])
 	huge := packed(lines(30_000, 20_000))
-	huge.Data[len(huge.Data)-1] = 0xff
+	huge.Data = binary.LittleEndian.AppendUint32(append(huge.Data, make([]byte, 1<<20)...), 100<<20)
+	truncated := packed(lines(30_000, 20_000))
+	truncated.Data[len(truncated.Data)-1] = 0xff
+	omissions := map[string]Omission{"too large to unpack": TooLarge, "truncated": Unreadable}
 
 	for name, test := range map[string]struct {
 		files          fstest.MapFS
@@ -50,6 +54,7 @@ func TestLinesBeforeTheEndAreReadOnceAndInOrder(t *testing.T) {
 		"cut in a packed file": {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": packed(lines(30_000, 20_000))}, 25_000, 25_000, true},
 		"damaged":              {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": damaged}, 99_000, 20_000, true},
 		"too large to unpack":  {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": huge}, 99_000, 20_000, true},
+		"truncated":            {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": truncated}, 99_000, 20_000, true},
 	} {
 		query := Query{Path: "/log", Now: end, Period: 10 * time.Hour, MaxBytes: int64(test.maxLines * lineBytes), CutStamp: NewStampCutter(time.DateTime)}
 
@@ -63,6 +68,6 @@ func TestLinesBeforeTheEndAreReadOnceAndInOrder(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Zero(t, next, name)
 		assert.Zero(t, wrong, name)
-		assert.Equal(t, Coverage{end.Add(-time.Duration(test.want) * time.Second).UTC(), test.isCut}, coverage, name)
+		assert.Equal(t, Coverage{end.Add(-time.Duration(test.want) * time.Second).UTC(), test.isCut, omissions[name]}, coverage, name)
 	}
 }

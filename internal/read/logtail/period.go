@@ -54,6 +54,8 @@ type Coverage struct {
 	Start time.Time `json:"start"`
 	// IsCut is set if earlier lines of the period were not read, because of a limit or an unreadable rotated file.
 	IsCut bool `json:"is_cut,omitempty"`
+	// Omission is set if the log is cut at a rotated file. Releases up to 0.7.0 lack it.
+	Omission Omission `json:",omitempty"`
 }
 
 // FormatPeriod returns the covered part of the period before now, as the words that follow "in the last".
@@ -90,6 +92,7 @@ type Text struct {
 	// Modified is when the last line was written, or zero if there is none.
 	Modified time.Time
 	IsCut    bool
+	Omission Omission
 }
 
 // ReadText returns the current file, and the rotated files that were written in the period. It serves logs whose lines
@@ -101,7 +104,7 @@ func ReadText(ctx context.Context, files fs.FS, query Query) (Text, error) {
 	}
 	defer log.Close()
 
-	text := Text{IsCut: log.isCut}
+	text := Text{IsCut: log.isCut, Omission: log.omission}
 	for _, tail := range log.tails {
 		content, err := tail.Text()
 		if err != nil {
@@ -127,6 +130,7 @@ type Log struct {
 	tails []*Tail
 	// isWhole is set if the tails are known to reach back to the start of the period, and isCut if some text is left out.
 	isWhole, isCut bool
+	omission       Omission
 
 	isOwn func(rest string) bool
 	// times holds the time of each of the writer's lines that has a stamp.
@@ -202,7 +206,7 @@ func (l *Log) findCoverage(firstLine time.Time) Coverage {
 	if l.isWhole || !start.After(l.query.since()) {
 		return Coverage{Start: l.query.since().UTC()}
 	}
-	return Coverage{Start: start.UTC(), IsCut: l.isCut}
+	return Coverage{Start: start.UTC(), IsCut: l.isCut, Omission: l.omission}
 }
 
 func (l *Log) isPast(at time.Time) bool { return !at.IsZero() && at.Sub(l.query.Now) <= maxLineLead }

@@ -29,6 +29,23 @@ const (
 // Examples are mail.log.2.gz, carbonio.log-20260101.gz and mailbox.log.2026-01-01.
 var rotatedSuffixPattern = lazyregexp.New(`^[-.](\d+(?:[-_.]\d+)*)(\.(?:gz|bz2|xz|lzma|lz4|lzo|zst|zip|Z))?$`)
 
+// An Omission is the reason why a rotated file with lines of the period was not read. The values are stored.
+type Omission string
+
+// The omissions.
+const (
+	TooLarge   Omission = "too large"
+	Unreadable Omission = "unreadable"
+)
+
+// Describe returns the omission as a clause.
+func (o Omission) Describe() string {
+	if o == TooLarge {
+		return "the rotated file is too large to unpack"
+	}
+	return "the rotated file could not be read"
+}
+
 type rotatedFile struct {
 	path string
 	// serial is the number or the date in the name.
@@ -95,10 +112,19 @@ func (l *Log) openRotatedFiles(ctx context.Context, endBytes int64) {
 
 		tail, err := newTail(ctx, older.file, older.info, endBytes-l.endSize())
 		if err != nil {
-			l.isCut = true
+			l.omit(err)
 			return
 		}
 		l.prepend(tail)
+	}
+}
+
+// omit ends the log at a rotated file that could not be read because of err.
+func (l *Log) omit(err error) {
+	l.isCut = true
+	l.omission = Unreadable
+	if errors.Is(err, errTooLarge) {
+		l.omission = TooLarge
 	}
 }
 
@@ -115,13 +141,20 @@ func (l *Log) openOlder() (_ span, found bool) {
 		return span{}, false
 	}
 
-	if l.opened++; l.opened <= maxRotatedFiles && (file.extension == "" || file.extension == ".gz") {
-		if whole, err := openSpan(l.files, file.path, max(unpackedPerByteRead*l.query.MaxBytes, alwaysUnpackedBytes)); err == nil {
-			return whole, true
-		}
+	if l.opened++; l.opened > maxRotatedFiles {
+		l.isCut = true
+		return span{}, false
 	}
-	l.isCut = true
-	return span{}, false
+	if file.extension != "" && file.extension != ".gz" {
+		l.omit(errors.ErrUnsupported)
+		return span{}, false
+	}
+
+	whole, err := openSpan(l.files, file.path, max(unpackedPerByteRead*l.query.MaxBytes, alwaysUnpackedBytes))
+	if err != nil {
+		l.omit(err)
+	}
+	return whole, err == nil
 }
 
 // listRotatedFiles returns the rotated files of a log, from the newest to the oldest.

@@ -169,7 +169,7 @@ func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.Section
 			spare = nil
 		}
 	}
-	return nil, 0, fmt.Errorf("the log is larger than %d bytes, and cannot be read from its end", maxSkippedBytes)
+	return nil, 0, errTooLarge
 }
 
 // withoutFirstLine returns the content after its first newline. The rest of a line must not pass for a line, because

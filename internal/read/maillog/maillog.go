@@ -115,6 +115,9 @@ func openLatestFile(ctx context.Context, host checks.Host, paths []string, query
 		if err == nil && !file.last.At.IsZero() && (!latest.coverage.HasLines() || file.last.At.After(after)) {
 			latest, file = file, latest
 		} else if !latest.coverage.HasLines() {
+			if file.coverage.Omission != "" {
+				latest.coverage.Coverage = file.coverage.Coverage
+			}
 			latest.coverage.IsCut = latest.coverage.IsCut || file.coverage.IsCut
 			latest.end = slices.MaxFunc([]time.Time{latest.end, file.end}, time.Time.Compare)
 		}
