@@ -111,7 +111,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s holds the leader lock, but its PostgreSQL server is not running and has the state %q",
+			"%s holds the leader lock, but Patroni reports the state of its PostgreSQL server as %q",
 			holder.Node(), holder.latestStatus().State).
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))

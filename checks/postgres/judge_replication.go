@@ -47,7 +47,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if replica.isPostgresDown() {
 		state := replica.latestStatus().State
 		finding := replicasCheck.Fail(replica, node,
-			"PostgreSQL on %s is not running, and Patroni reports its state as %q", node, state).
+			"Patroni reports the state of PostgreSQL on %s as %q", node, state).
 			Got("%s", state).
 			Want("%s", stateRunning).
 			CausedBy(dataDiskRef(node))

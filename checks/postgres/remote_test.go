@@ -95,7 +95,7 @@ func TestRemoteRunReplacesNoDataThatItCannotSee(t *testing.T) {
 
 func TestRemoteRunFindsFaults(t *testing.T) {
 	faults := map[string]func(r *remoteCluster, listed []listedMember){
-		"on pg3 is not running":      func(_ *remoteCluster, l []listedMember) { l[2].State = "stopped" },
+		`on pg3 as "stopped"`:        func(_ *remoteCluster, l []listedMember) { l[2].State = "stopped" },
 		"on pg3 is not streaming":    func(_ *remoteCluster, l []listedMember) { l[2].State = stateRunning },
 		"on pg3 is on timeline 1":    func(_ *remoteCluster, l []listedMember) { l[2].Timeline = 1 },
 		"on pg3 is 2 MiB behind":     func(_ *remoteCluster, l []listedMember) { l[2].Lag = 2 << 20 },
