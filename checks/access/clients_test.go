@@ -101,7 +101,13 @@ func TestIMAPOffers(t *testing.T) {
 
 	server := newTestServer()
 	server.editNginx(t, "mail\n{", "stream\n{")
-	assert.Equal(t, "nginx is configured without IMAP", server.judge(t, clientsCheck, "IMAP on "+nodeName).Message.String())
+	assert.Equal(t, "IMAP is switched off on the proxy; see zimbraReverseProxyMailEnabled",
+		server.judge(t, clientsCheck, "IMAP on "+nodeName).Message.String())
+
+	server.setServerAttribute("zimbraReverseProxyMailEnabled", "FALSE")
+	finding := server.judge(t, clientsCheck, "IMAP on "+nodeName)
+	assert.Equal(t, "IMAP is switched off on the proxy (zimbraReverseProxyMailEnabled)", finding.Message.String())
+	assert.Equal(t, "skip not-seen", summarize(finding, userservice.MailClients))
 }
 
 func TestALoginProvesNothingWithoutBothProtocols(t *testing.T) {

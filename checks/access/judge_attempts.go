@@ -98,9 +98,9 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 	case j.IsRefused:
 		return "the test account cannot log in"
 	case obstacle == roundtrip.SwitchedOff:
-		return way + " is switched off for the test account"
+		return j.describeSwitch(attempt)
 	case obstacle == roundtrip.SingleSignOn:
-		return "users log in through single sign-on; try it in a browser"
+		return "webmail leads to another login, as with single sign-on; try it in a browser"
 	case obstacle == roundtrip.SecondFactor:
 		return "the test account needs a second factor"
 	case obstacle == roundtrip.Policy:
@@ -130,6 +130,32 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 		return "the test account's message " + ways[attempt.Way].origin + " has not arrived"
 	}
 	return "the test account has sent no message " + ways[attempt.Way].origin
+}
+
+// describeSwitch returns where the way of an attempt is switched off.
+func (j tripJudge) describeSwitch(attempt roundtrip.Attempt) string {
+	if attempt.Way == roundtrip.Webmail {
+		return "the proxy is not configured for webmail over HTTPS"
+	}
+
+	switch attributes := attempt.Switch.Attributes; attempt.Switch.Owner {
+	case roundtrip.OfAccount:
+		return "IMAP is switched off for the test account (" + attributes + ")"
+	case roundtrip.OfDefaultCOS:
+		return "IMAP is switched off in the default class of service (" + attributes + ")"
+	case roundtrip.OfMailstore:
+		return "IMAP is switched off on the mailstore (" + attributes + ")"
+	case roundtrip.OfProxy:
+		return describeProxySwitch(attributes)
+	}
+
+	// An earlier release has not stored the switch.
+	for result := range offersProbe.Results(j.logins.observations) {
+		if result.Vantage == attempt.Node && lacksIMAP(result) {
+			return describeProxySwitch("")
+		}
+	}
+	return "IMAP is switched off for the test account or on a server"
 }
 
 // describeUnproven returns why no attempt shows that a way works, or "" if one does.

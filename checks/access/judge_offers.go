@@ -11,10 +11,12 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 type offersResult = checks.ProbeResult[offersParams, offersData]
@@ -63,9 +65,28 @@ func describeFaults(ports []portOffer) string {
 func judgeOffers(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for result := range offersProbe.Results(observations) {
-		findings = append(findings, judgeOffer(scope, result))
+		finding := judgeOffer(scope, result)
+		// One of several proxies may be meant only for webmail, which does not explain why no client has logged in.
+		if lacksIMAP(result) && len(scope.Topology.NodesWith(platform.ComponentProxy)) == 1 {
+			finding = finding.Shows(userservice.MailClients.NotSeen("%s", finding.Message))
+		}
+		findings = append(findings, finding)
 	}
 	return findings
+}
+
+// lacksIMAP reports whether the result is that of an nginx which is configured without IMAP.
+func lacksIMAP(result offersResult) bool {
+	data, _ := result.Data()
+	return result.Proof().IsComplete() && len(data.Ports) == 0
+}
+
+// describeProxySwitch returns the sentence for a proxy without IMAP. The attributes are empty if none was seen to be off.
+func describeProxySwitch(attributes string) string {
+	if attributes == "" {
+		return "IMAP is switched off on the proxy; see " + string(provisioning.ReverseProxyMailEnabled)
+	}
+	return "IMAP is switched off on the proxy (" + attributes + ")"
 }
 
 func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
@@ -79,8 +100,8 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	switch {
 	case !result.Proof().IsComplete():
 		return clientsCheck.UnknownFromProbe(result, target).CausedBy(checks.AddressRefs(node)...)
-	case len(data.Ports) == 0:
-		return clientsCheck.Skip(result, target, "nginx is configured without IMAP")
+	case lacksIMAP(result):
+		return clientsCheck.Skip(result, target, "%s", describeProxySwitch(data.SwitchedOffBy))
 	case len(faulty) == 0 && len(complete) == 0:
 		return clientsCheck.Skip(result, target, "%s", describeOffers(data.Ports))
 	case len(faulty) == 0:

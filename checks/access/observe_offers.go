@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -14,6 +15,8 @@ import (
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/traffic/logins"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -77,6 +80,8 @@ type offersParams struct {
 type offersData struct {
 	// Ports is empty if nginx is configured without IMAP.
 	Ports []portOffer `json:",omitempty"`
+	// SwitchedOffBy names the proxy's settings that explain why Ports is empty. Releases up to 0.7.0 lack it.
+	SwitchedOffBy string `json:",omitempty"`
 	// IsOffByDefault is set if the default class of service does not let its users log in with IMAP.
 	IsOffByDefault bool `json:",omitempty"`
 }
@@ -143,8 +148,27 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 		// The check access.domains reports that LDAP cannot be read.
 		snapshot, err := provisioning.Read(ctx, host)
 		data.IsOffByDefault = err == nil && snapshot.DefaultCOS.Has(provisioning.ImapEnabled, "FALSE")
+		if err == nil && len(data.Ports) == 0 {
+			data.SwitchedOffBy = findIMAPSwitch(snapshot.Server)
+		}
 	}
 	return data, nil
+}
+
+// findIMAPSwitch returns the settings that switch off all IMAP ports of a proxy, or "" if there are none.
+func findIMAPSwitch(proxy provisioning.Entry) string {
+	return cmp.Or(
+		joinIfAllOff(proxy, provisioning.ReverseProxyMailEnabled),
+		joinIfAllOff(proxy, provisioning.ReverseProxyMailImapEnabled, provisioning.ReverseProxyMailImapsEnabled),
+	)
+}
+
+// joinIfAllOff returns the names of the attributes if all of them are FALSE, and otherwise "".
+func joinIfAllOff(entry provisioning.Entry, attributes ...provisioning.Attribute) string {
+	if !xslices.All(attributes, func(name provisioning.Attribute) bool { return entry.Has(name, "FALSE") }) {
+		return ""
+	}
+	return english.List(xslices.Map(attributes, func(name provisioning.Attribute) string { return string(name) }))
 }
 
 // listClientEndpoints returns the IMAP ports in nginx's configuration, or else Carbonio's default ports.

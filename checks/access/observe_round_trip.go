@@ -218,11 +218,12 @@ func (f routeFinder) listRoutes(ctx context.Context) []roundtrip.Route {
 		own, spares := share(nodes, f.Position, f.accountCount)
 
 		for _, node := range own {
-			routes = append(routes, roundtrip.Route{Way: way, Node: node.Name, Endpoints: f.listEndpoints(ctx, way, node)})
+			routes = append(routes, f.findRoute(ctx, way, node))
 		}
 		if len(spares) > 0 && way != roundtrip.Port25 {
-			spare := spares[0]
-			routes = append(routes, roundtrip.Route{Way: way, Node: spare.Name, Endpoints: f.listEndpoints(ctx, way, spare), IsSpare: true})
+			spare := f.findRoute(ctx, way, spares[0])
+			spare.IsSpare = true
+			routes = append(routes, spare)
 		}
 	}
 	return routes
@@ -241,19 +242,34 @@ func share(nodes []platform.Node, position, accountCount int) (own, others []pla
 	return own, others
 }
 
+func (f routeFinder) findRoute(ctx context.Context, way roundtrip.Way, node platform.Node) roundtrip.Route {
+	route := roundtrip.Route{Way: way, Node: node.Name}
+
+	mailstoreSwitches := joinIfAllOff(f.entryOf(f.mailstore), provisioning.ImapServerEnabled, provisioning.ImapSSLServerEnabled)
+	if way == roundtrip.IMAP && mailstoreSwitches != "" {
+		route.Switch = roundtrip.Switch{Owner: roundtrip.OfMailstore, Attributes: mailstoreSwitches}
+		return route
+	}
+
+	route.Endpoints = f.listEndpoints(ctx, way, node)
+	if way == roundtrip.IMAP && len(route.Endpoints) == 0 {
+		route.Switch = roundtrip.Switch{Owner: roundtrip.OfProxy, Attributes: findIMAPSwitch(f.entryOf(node.Name))}
+	}
+	return route
+}
+
 // listEndpoints returns the ports of a way on a node, the usual one first. There are none if the way is switched off.
 func (f routeFinder) listEndpoints(ctx context.Context, way roundtrip.Way, node platform.Node) []dial.Endpoint {
 	at := func(port uint16, hasTLS bool) dial.Endpoint {
 		return dial.Endpoint{Address: netip.AddrPortFrom(node.Address, port), HasTLS: hasTLS}
 	}
 
-	switch mailstore := f.entryOf(f.mailstore); {
-	case way == roundtrip.Port25:
+	switch way {
+	case roundtrip.Port25:
 		return []dial.Endpoint{at(smtpPort, false)}
-	case way == roundtrip.Submission:
+	case roundtrip.Submission:
 		return []dial.Endpoint{at(protocols[logins.Submission].plainPort, false), at(protocols[logins.Submission].tlsPort, true)}
-	case way == roundtrip.IMAP && mailstore.Has(provisioning.ImapServerEnabled, "FALSE") && mailstore.Has(provisioning.ImapSSLServerEnabled, "FALSE"):
-		return nil
+	case roundtrip.Webmail, roundtrip.IMAP:
 	}
 	if endpoints, isKnown := f.findInLocalNginx(ctx, way, node); isKnown {
 		return endpoints

@@ -169,11 +169,29 @@ func TestRoundTripSituations(t *testing.T) {
 		},
 		"IMAP is off for the account": {
 			change:  func(l *tripLab) { l.attributes["zimbraImapEnabled"] = "FALSE" },
-			webmail: worksHere, clients: notSeen, says: "IMAP is switched off",
+			webmail: worksHere, clients: notSeen, says: "IMAP is switched off for the test account (zimbraImapEnabled)",
 		},
 		"IMAP is off on the proxy": {
 			change:  func(l *tripLab) { l.ldap.Servers[nodeName][provisioning.ReverseProxyMailEnabled] = []string{"FALSE"} },
-			webmail: worksHere, clients: notSeen, says: "IMAP is switched off",
+			webmail: worksHere, clients: notSeen, says: "IMAP is switched off on the proxy (zimbraReverseProxyMailEnabled)",
+		},
+		"both IMAP ports are off on the proxy": {
+			change: func(l *tripLab) {
+				l.ldap.Servers[nodeName][provisioning.ReverseProxyMailImapEnabled] = []string{"FALSE"}
+				l.ldap.Servers[nodeName][provisioning.ReverseProxyMailImapsEnabled] = []string{"FALSE"}
+			},
+			webmail: worksHere, clients: notSeen, says: "on the proxy (zimbraReverseProxyMailImapEnabled and zimbraReverseProxyMailImapsEnabled)",
+		},
+		"IMAP is off on the mailstore": {
+			change: func(l *tripLab) {
+				l.ldap.Servers[nodeName][provisioning.ImapServerEnabled] = []string{"FALSE"}
+				l.ldap.Servers[nodeName][provisioning.ImapSSLServerEnabled] = []string{"FALSE"}
+			},
+			webmail: worksHere, clients: notSeen, says: "on the mailstore (zimbraImapServerEnabled and zimbraImapSSLServerEnabled)",
+		},
+		"the proxy serves only HTTP": {
+			change:  func(l *tripLab) { l.ldap.Servers[nodeName][provisioning.ReverseProxyMailMode] = []string{"http"} },
+			webmail: notSeen, clients: worksHere, says: "the proxy is not configured for webmail over HTTPS",
 		},
 		"submission offers no TLS": {
 			change: func(l *tripLab) {

@@ -53,6 +53,8 @@ type Attempt struct {
 	Port int `json:"Port,omitempty"`
 
 	Login Step `json:"Login,omitzero"`
+	// Switch is set if IMAP is switched off. Releases up to 0.7.0 lack it.
+	Switch Switch `json:"Switch,omitzero"`
 	// FailedPath is a request of webmail's pages that has failed, although the login has not.
 	FailedPath string `json:"FailedPath,omitempty"`
 	// Send and Message may be those of an earlier scheduled run.
@@ -62,6 +64,25 @@ type Attempt struct {
 
 // IsLate reports whether the attempt's message was accepted, and has not arrived in time.
 func (a Attempt) IsLate() bool { return a.Message.Folder == "" && a.Message.Waited > 0 }
+
+// A Switch is a setting in LDAP that switches a way off.
+type Switch struct {
+	Owner Owner `json:"Owner"`
+	// Attributes names the setting, or the two that switch off one port each. It is empty if only nginx's
+	// configuration shows the switch.
+	Attributes string `json:"Attributes"`
+}
+
+// An Owner is the kind of LDAP entry that has a setting.
+type Owner string
+
+// The owners.
+const (
+	OfAccount    Owner = "account"
+	OfDefaultCOS Owner = "default class of service"
+	OfMailstore  Owner = "mailstore"
+	OfProxy      Owner = "proxy"
+)
 
 // A Message is a test message that a server has accepted.
 type Message struct {

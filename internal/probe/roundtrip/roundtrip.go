@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/provisioning"
 )
 
 const (
@@ -66,6 +67,8 @@ type Route struct {
 	Node string
 	// Endpoints are tried until one offers a login. There are none if the way is switched off on the node.
 	Endpoints []dial.Endpoint
+	// Switch is the setting because of which there are no endpoints, if it is known.
+	Switch Switch
 	// IsSpare is set if the route is only tried after the others of its way have failed. It tells the fault of a node from
 	// that of the account's mailstore.
 	IsSpare bool
@@ -103,7 +106,9 @@ type trip struct {
 	legs    []*leg
 	data    Data
 
-	isPasswordAccepted, hasSecondFactor, isIMAPOff bool
+	isPasswordAccepted, hasSecondFactor bool
+	// imapOffFor is set if the account may not use IMAP.
+	imapOffFor Owner
 	// areMailboxesFrozen is set by any webmail session, and those send their messages at the same time.
 	areMailboxesFrozen atomic.Bool
 
@@ -118,7 +123,10 @@ func Run(ctx context.Context, host checks.Host, plan Plan) (Data, error) {
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(Grace, cancel) })()
 
-	t := &trip{Plan: plan, host: host, lifetime: lifetime, isIMAPOff: plan.IsIMAPOffByDefault}
+	t := &trip{Plan: plan, host: host, lifetime: lifetime}
+	if plan.IsIMAPOffByDefault {
+		t.imapOffFor = OfDefaultCOS
+	}
 	if plan.Schedule != nil {
 		t.earlier = plan.Schedule.Last
 		if !plan.Schedule.mayLogIn() {
@@ -171,7 +179,9 @@ func (t *trip) needsSpare(way Way) bool {
 // openSession logs in at the first of the leg's endpoints that gets as far as the password.
 func (t *trip) openSession(leg *leg) {
 	leg.Login = t.describe(leg.Node, SwitchedOff)
-	if leg.Way == IMAP && t.isIMAPOff {
+	leg.Switch = leg.route.Switch
+	if leg.Way == IMAP && t.imapOffFor != "" {
+		leg.Switch = Switch{Owner: t.imapOffFor, Attributes: string(provisioning.ImapEnabled)}
 		return
 	}
 

@@ -82,8 +82,10 @@ func (w *webSession) openAccount() error {
 	}
 
 	attributes := response.Attrs.Values
-	if attributes.ImapEnabled != "" {
-		w.isIMAPOff = attributes.ImapEnabled == "FALSE"
+	if attributes.ImapEnabled == "FALSE" {
+		w.imapOffFor = OfAccount
+	} else if attributes.ImapEnabled != "" {
+		w.imapOffFor = ""
 	}
 	quota, _ := strconv.ParseInt(attributes.Quota, 10, 64) // An account without a quota has 0.
 	w.data.IsFull = quota > 0 && quota-response.Used < neededQuota
