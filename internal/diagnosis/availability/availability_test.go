@@ -115,7 +115,7 @@ func TestStateOfWebmail(t *testing.T) {
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox1")),
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox2")),
 			},
-			want: "not-seen: on mbox1, the disk of the mailbox service is full, missing or broken, which may affect it",
+			want: "not-seen: on mbox1, the disk of the mailbox service is full, read-only, missing or broken, which may affect it",
 		},
 		"a warning that may affect all users": {
 			problems: []checks.Finding{newFinding(checks.Warn, otherRef, webmail.MayBeAffectedBy("the name does not resolve"))},

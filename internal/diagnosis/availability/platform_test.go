@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -56,7 +57,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"one proxy is stopped": {
 			healthy().Stop(nginx, "edge1"), "works works redundancy redundancy",
-			"users notice nothing, but there is no spare, because nginx is down on edge1",
+			"users should notice nothing, but there is no spare, because nginx is down on edge1",
 		},
 		"an unseen proxy is no spare": {
 			healthy().Stop(nginx, "edge1").Hide("edge2"), "works works users users",
@@ -64,14 +65,14 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"Consul has seen the other proxy": {
 			healthy().Stop(nginx, "edge1").Hide("edge2").Add(healthyInConsul), "works works redundancy redundancy",
-			"users notice nothing, but there is no spare, because nginx is down on edge1",
+			"users should notice nothing, but there is no spare, because nginx is down on edge1",
 		},
 		"a spare is off": {healthy().SwitchOff("edge2"), "works works works works", ""},
 		"the last MTA is stopped": {
 			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken not-seen broken", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"nobody leaves a port that is open": {
-			healthy().Add(hungPort), "users users works works", "the users of edge1 are affected because Postfix does not respond on port 25",
+			healthy().Add(hungPort), "users users works works", "the users of edge1 are affected because Postfix does not serve clients on port 25",
 		},
 		"another proxy removes no doubt about the first one": {
 			healthy().Add(doubtfulPage), "works works not-seen works", "on edge1, a file is missing",
@@ -84,7 +85,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"the second MX would keep the mail": {
 			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge2")), "redundancy works works works",
-			"users notice nothing, but there is no spare, because mail is stuck on edge2",
+			"users should notice nothing, but there is no spare, because mail is stuck on edge2",
 		},
 
 		"one mailstore is stopped": {
@@ -111,7 +112,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"a mailstore with only replicas is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox2"), "redundancy works redundancy redundancy",
-			"users notice nothing, but there is no spare, because the mailbox service is down on mbox2",
+			"users should notice nothing, but there is no spare, because the mailbox service is down on mbox2",
 		},
 		"its source is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox1"), "broken works broken broken",
@@ -126,7 +127,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 
 		"one LDAP master is stopped": {
 			healthy().Stop(slapd, "ldap1"), "redundancy redundancy redundancy redundancy",
-			"users notice nothing, but there is no spare, because LDAP is down on ldap1",
+			"users should notice nothing, but there is no spare, because LDAP is down on ldap1",
 		},
 		"the other one refuses connections": {
 			healthy().Stop(slapd, "ldap1").Hide("ldap2").Add(finding(checks.Fail, checks.PortRef("ldap2", 389, "tcp"), "ldap1")),
@@ -134,7 +135,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"only a replica is left": {
 			healthy().MakeLDAPReplica().Stop(slapd, "ldap1"), "redundancy redundancy users redundancy",
-			"users notice nothing, but there is no spare, because LDAP is down on ldap1",
+			"users should notice nothing, but there is no spare, because LDAP is down on ldap1",
 		},
 		"a mailstore knows only the stopped master": {
 			healthy().SetLDAPURL("mbox1", "ldap://ldap1:389").Stop(slapd, "ldap1"), "users redundancy users users",
@@ -146,11 +147,11 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"HAProxy is stopped on a mailstore": {
 			healthy().Mark(fault.Stopped.OnPort("mbox2", 389)), "users works users users",
-			"the users of mbox2 are affected because the HAProxy that leads to LDAP is down",
+			"the users of mbox2 are affected because HAProxy is not listening on LDAP's port",
 		},
 		"HAProxy is stopped on an MTA": {
 			healthy().Mark(fault.Stopped.OnPort("edge1", 389)), "works users works users",
-			"the users of edge1 are affected because the HAProxy that leads to LDAP is down",
+			"the users of edge1 are affected because HAProxy is not listening on LDAP's port",
 		},
 		"LDAP rejects a mailstore's password": {
 			healthy().Mark(fault.LockedOutOfLDAP.On("mbox1")), "not-seen works not-seen not-seen",
@@ -158,7 +159,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"no MTA has a resolver": {
 			healthy().Mark(fault.NoResolver.On("edge1")).Mark(fault.NoResolver.On("edge2")), "broken broken works works",
-			"no DNS resolver responds on edge1, and no other MTA takes over",
+			"no DNS resolver works on edge1, and no other MTA takes over",
 		},
 	} {
 		statuses := statusesOf(test.platform)
@@ -168,6 +169,52 @@ func TestServicesOfAPlatform(t *testing.T) {
 		if troubled := xslices.Filter(statuses, func(status Status) bool { return status.Finding >= 0 }); len(troubled) > 0 {
 			assert.Equal(t, test.evidence, troubled[0].Evidence, name)
 		}
+	}
+}
+
+// Several kinds of findings select each reason, and it must be true for all of them.
+func TestReasonSaysOnlyWhatWasSeen(t *testing.T) {
+	finding := impacttest.Finding
+	ldapServer := finding(checks.Fail, checks.LDAPReachableRef("ldap1"), "ldap1")
+	refusingPort := finding(checks.Fail, checks.LocalPortRef("edge1", 25), "edge1")
+	refusingPort.Marks.Add(mark.TakesConnections)
+
+	for name, test := range map[string]struct {
+		platform *impacttest.Platform
+		want     string
+	}{
+		"a renamed host": {
+			impacttest.New().Add(finding(checks.Fail, fault.Ref("system.hostname", "ldap1"), "ldap1").
+				WithAliases(checks.ServerNameRef("ldap1"), checks.LDAPReachableRef("ldap1"))),
+			"the hostname differs from that of the installation",
+		},
+		"LDAP has an expired certificate": {impacttest.New().Add(ldapServer), "LDAP fails a test"},
+		"LDAP refuses connections": {
+			impacttest.New().Add(fault.MarkStopped(ldapServer, "ldap1", 389)), "a connection to LDAP has failed",
+		},
+		"a stopped unit whose program was started by hand": {
+			impacttest.New().Stop("carbonio-postfix", "edge1").Add(finding(checks.Pass, checks.LocalPortRef("edge1", 25), "edge1")),
+			"the unit of Postfix is down, although its port responds",
+		},
+		"a port that responds with a refusal": {impacttest.New().Add(refusingPort), "Postfix does not serve clients on port 25"},
+		"a moved port that may be disabled": {
+			impacttest.New().Add(finding(checks.Unknown, checks.LocalPortRef("edge1", 8443), "edge1").WithAliases(checks.LocalPortRef("edge1", 443))),
+			"the test of port 8443 is inconclusive",
+		},
+		"a node that reaches no other": {
+			impacttest.New().Add(finding(checks.Fail, checks.PingRef("edge1"), "edge1")), "the MTA has a network problem",
+		},
+	} {
+		// Without standbys, each doubt reaches a service's line.
+		topology := &test.platform.Scope.Topology
+		topology.Nodes = xslices.Filter(topology.Nodes, func(node platform.Node) bool { return strings.HasSuffix(node.Name, "1") })
+		Assess(test.platform.Model(), xslices.Pointers(test.platform.Findings))
+
+		var reasons []string
+		for _, finding := range test.platform.Findings {
+			reasons = append(reasons, xslices.Map(finding.Effects, func(effect userservice.Effect) string { return effect.Evidence })...)
+		}
+		assert.Contains(t, strings.Join(reasons, "\n"), test.want, name)
 	}
 }
 

@@ -81,7 +81,7 @@ func (j jobOnNode) addOwnFindings() {
 			j.doubt(unit, j.name+" is starting or stopping")
 		case responds && !unit.Marks.Has(mark.HasLostItsPort):
 			// The program may be between two crashes, or have been started by hand.
-			j.doubt(unit, "the unit of "+j.name+" has failed, although its port responds")
+			j.doubt(unit, "the unit of "+j.name+" is down, although its port responds")
 		case len(j.ports) == 0:
 			j.prove(unit, failing, j.name+" is down")
 		default:
@@ -92,8 +92,13 @@ func (j jobOnNode) addOwnFindings() {
 	for _, number := range ports {
 		for _, port := range e.problems[checks.LocalPortRef(j.node, number)] {
 			// The finding on a moved port has the default number only as an alias.
-			actual := strings.TrimSuffix(checks.ParseTargetName(port.Target).Port, "/tcp")
-			problem := j.name + " does not respond on port " + cmp.Or(actual, strconv.Itoa(number))
+			actual := cmp.Or(strings.TrimSuffix(checks.ParseTargetName(port.Target).Port, "/tcp"), strconv.Itoa(number))
+			problem := j.name + " does not respond on port " + actual
+			if port.Marks.Has(mark.TakesConnections) {
+				// The port may well respond, with a refusal or in another protocol.
+				problem = j.name + " does not serve clients on port " + actual
+			}
+
 			switch {
 			case port.Status == checks.Fail && responds:
 				j.prove(port, impaired, problem)
@@ -102,7 +107,7 @@ func (j jobOnNode) addOwnFindings() {
 			case port.Status == checks.Fail:
 				j.prove(port, closed, problem)
 			case !responds && !e.passed[checks.PortRef(j.node, number, "tcp")]:
-				j.doubt(port, "port "+strconv.Itoa(number)+" could not be checked")
+				j.doubt(port, "the test of port "+actual+" is inconclusive")
 			}
 		}
 	}
@@ -114,16 +119,28 @@ func (j jobOnNode) addOwnFindings() {
 
 	if j.usesDisk {
 		for _, disk := range e.failures(checks.DataDiskRef(j.Data, j.node)) {
-			j.doubt(disk, "the disk of "+j.name+" is full, missing or broken")
+			j.doubt(disk, "the disk of "+j.name+" is full, read-only, missing or broken")
 		}
 	}
 	if j.program == slapd {
 		for _, server := range e.failures(checks.LDAPReachableRef(j.node)) {
 			if isBetweenNodes := server.Peer != ""; !isBetweenNodes || !e.passed[checks.LDAPReachableRef(j.node)] {
-				j.doubt(server, "a connection to LDAP has failed")
+				j.doubt(server, j.describeLDAPFailure(server))
 			}
 		}
 	}
+}
+
+// describeLDAPFailure returns what was seen by a failure that stands for the node's LDAP server. Some have tried no
+// connection, and others have found a fault in one that works, such as an expired certificate.
+func (j jobOnNode) describeLDAPFailure(failure *checks.Finding) string {
+	switch {
+	case slices.Contains(failure.Aliases, checks.ServerNameRef(j.node)):
+		return "the hostname differs from that of the installation"
+	case failure.Peer != "", fault.Stopped.IsShownBy(failure), fault.Hung.IsShownBy(failure), fault.Slow.IsShownBy(failure):
+		return "a connection to LDAP has failed"
+	}
+	return j.name + " fails a test"
 }
 
 // addSilence adds the failures to reach the node at all. Between two running nodes, only the connections fail.
@@ -136,6 +153,9 @@ func (j jobOnNode) addSilence() {
 		case ping.Vantage != j.node && e.isReachable(j.node):
 		case j.role.hasOwnUsers && fault.BrokenPath.IsShownBy(ping) && len(j.model.placesOf(ping.Vantage, j.callers)) == 0:
 			// The mailstore is running, and its users do not come through the probing node.
+		case ping.Vantage == j.node:
+			// The node has not tried to reach itself. It reaches no other, or has a wrong address.
+			j.doubt(ping, name+" has a network problem")
 		case e.isIsolated(ping.Vantage), e.hasOtherCause(ping):
 			j.doubt(ping, name+" could not be reached")
 		default:

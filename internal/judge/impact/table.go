@@ -88,8 +88,9 @@ var (
 	mailboxSidecar = program{programs.MailboxSidecar, "the mailbox's sidecar"}
 
 	// Consul's check of a database connector connects to 127.0.0.1:5432, where HAProxy listens (carbonio-files-db:
-	// carbonio-files-db.hcl). The mailbox's connector is not public, and is assumed to do the same.
-	haProxy = program{&programs.Program{ConsulServices: []string{programs.MailboxDatabaseService}}, programs.HAProxy.Name}
+	// carbonio-files-db.hcl). The mailbox's connector is not public, and is assumed to do the same. So the reasons name
+	// the connector, whose check was seen, and not HAProxy.
+	haProxy = program{&programs.Program{ConsulServices: []string{programs.MailboxDatabaseService}}, "the mailbox's database connector"}
 )
 
 // A job is something that a program does on each member of a role.
@@ -197,13 +198,13 @@ var needs = []need{
 		callers:  ldapCallers,
 		fault:    func(node string) fault.Fault { return fault.Stopped.OnPort(node, ldapPort) },
 		severity: lacksLDAP,
-		evidence: "the HAProxy that leads to LDAP is down",
+		evidence: "HAProxy is not listening on LDAP's port",
 	},
 	{
 		callers:  ldapCallers,
 		fault:    func(node string) fault.Fault { return fault.NotForwarded.OnPort(node, ldapPort) },
 		severity: lacksLDAP,
-		evidence: "HAProxy reaches no LDAP server",
+		evidence: "HAProxy forwards to no LDAP server",
 	},
 	// Postfix looks up the MX of each recipient, and the name of each client, sender and mailstore (carbonio-mta:
 	// postfix_main.cf).
@@ -211,7 +212,7 @@ var needs = []need{
 		callers:  []caller{{mta, services{incoming, outgoing}}},
 		fault:    fault.NoResolver.On,
 		severity: failing,
-		evidence: "no DNS resolver responds",
+		evidence: "no DNS resolver works",
 	},
 	// One server that cannot be reached proves nothing, and neither does one deferred message.
 	{
