@@ -200,8 +200,8 @@ func (j tripJudge) judgeAccount() (_ checks.Finding, isNeeded bool) {
 		finding := roundTripCheck.Warn(j.result, j.user, "the test messages could not be found and removed because %s", describeReply(j.Mailbox)).
 			WithRemedy(j.onMailstore(remedy, "grep -iF -- %s %s | tail", j.user, programs.MailboxLog)).
 			Shows(
-				userservice.Webmail.MayBeAffectedBy("the test account's mailbox returns an error"),
-				userservice.MailClients.MayBeAffectedBy("the test account's mailbox returns an error"),
+				userservice.Webmail.MayBeAffectedBy("a request to the test account's mailbox failed"),
+				userservice.MailClients.MayBeAffectedBy("a request to the test account's mailbox failed"),
 			)
 		return asResult(j.afterFailedSends(finding)), true
 	}

@@ -77,7 +77,7 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 		WithEvidence("socket", "%s", data.Socket).
 		WithRemedy(remedy).
 		CausedBy(programs.Saslauthd.Ref(node)).
-		Shows(userservice.MailClients.Broken("the login service for sending mail does not respond").Through(platform.ComponentMTA, node))
+		Shows(userservice.MailClients.Broken("Postfix cannot use the login service for sending mail").Through(platform.ComponentMTA, node))
 	finding = headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")
 	if data.Contact.HasTimedOut() {
 		// All processes of saslauthd may be waiting for a mailbox.

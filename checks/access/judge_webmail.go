@@ -74,14 +74,14 @@ func (j webmailJudge) judge() checks.Finding {
 			Want("HTTP 200").
 			WithRemedy(j.upstreamRemedy()).
 			CausedBy(mailboxAddresses(j.scope, mailboxHTTPPort)...).
-			Shows(j.through(userservice.Webmail.NotSeen("no mailbox answers its health path; try it in a browser")))
+			Shows(j.through(userservice.Webmail.NotSeen("the mailbox's health path returns %s; try it in a browser", mailbox.formatStatus())))
 		finding.MayBeConsequence = true
 		finding.ErrorLines = mailbox.ErrorLines.Shown()
 		return finding
 	case mailbox.Status != http.StatusOK:
 		return j.skip(mailbox.describeBarrier("the mailbox's health path"))
 	case j.data.HasOutsideLogin:
-		return j.skip(checks.Textf("users log in through single sign-on"))
+		return j.skip(checks.Textf("the start page redirects elsewhere, as with single sign-on"))
 	}
 
 	for _, request := range webpage.Requests {
@@ -117,7 +117,7 @@ func (r webResponse) describeBarrier(page string) checks.Text {
 	case r.IsRestricted:
 		return checks.Textf("a rule of nginx restricts %s", page)
 	case r.Status == http.StatusBadRequest:
-		return checks.Textf("nginx requires a client certificate or another host name")
+		return checks.Textf("nginx returns HTTP 400, and may require a client certificate or another host name")
 	case r.Status == http.StatusUnauthorized:
 		return checks.Textf("%s is behind another login", page)
 	case r.Status >= http.StatusMultipleChoices && r.Status < http.StatusBadRequest:
@@ -149,7 +149,7 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 		finding = webmailCheck.Fail(j.result, j.node, "webmail on port %s %s", strconv.Itoa(port), login.Contact).
 			Got("%s", login.Contact).
 			CausedBy(certificateCauses(nginxCertificatePath)...).
-			Shows(j.through(userservice.Webmail.Broken("the proxy does not answer")))
+			Shows(j.through(userservice.Webmail.Broken("the proxy does not serve the login page")))
 		finding = headline.Mark(finding, "webmail cannot be reached", "webmail works again")
 	default:
 		finding = webmailCheck.Fail(j.result, j.node, "the webmail login page returns %s", login.formatStatus()).

@@ -55,7 +55,7 @@ func (v probingNode) judgePublicName(name string) checks.Finding {
 			Want("%s", want).
 			WithRemedy(addRecord).
 			CausedBy(v.forwardLookupCauses(name)...).
-			Shows(userservice.Webmail.MayBeAffectedBy("%s does not resolve", name))
+			Shows(userservice.Webmail.MayBeAffectedBy("%s has no usable address in DNS", name))
 		return v.withExchangerCause(finding, name)
 
 	case v.setup.server != nil && v.resolvesOnlyPrivately(name) && v.resolvesToServer(name) && !v.usesPublicResolvers():

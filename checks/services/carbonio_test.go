@@ -316,7 +316,7 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 		"agent-listed":      "lists this node",
 		"server-not-listed": "does not list",
 		"wrong-password":    "password",
-		"directory-down":    "is not responding",
+		"directory-down":    "cannot connect to LDAP",
 	}
 
 	for name, want := range tests {

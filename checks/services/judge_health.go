@@ -98,7 +98,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		remedy := endpoint.requestRemedy("Query the Auth module, and look for its errors in the mailbox log.", url).
 			InspectHere(grepModuleErrorsCommand)
 		finding := healthCheck.Fail(result, target,
-			"logins fail because the Auth module on %s has not started or cannot reach its database",
+			"logins fail because the Auth module on %s is not ready; it has probably not started, or cannot reach its database",
 			node).
 			Got("%s", status).
 			Want("HTTP 200").

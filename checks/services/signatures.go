@@ -84,7 +84,7 @@ var (
 		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
 		// The start of the key is the setting cluster_formation.consul.lock_prefix.
 		variants: lazyregexp.New(`lacks permission 'key:write' on "[^"]*/startup_lock"`),
-		meaning:  "the message broker cannot start because it has lost its Consul token",
+		meaning:  "the message broker cannot start because Consul denies it a lock, probably for a lost token",
 		stops:    programs.Broker.Unit,
 		remedy: checks.Fixf("Create a new token for the broker. The command prompts for the cluster credential password.").
 			RunHere("carbonio-message-broker setup"),
@@ -172,7 +172,7 @@ var logSignatures = []logSignature{
 		log:       logSource{Unit: programs.Consul.Unit},
 		pattern:   "failed to connect to ldap",
 		needsLDAP: true,
-		meaning:   "the Consul agent cannot start because LDAP is not responding",
+		meaning:   "the Consul agent cannot start because it cannot connect to LDAP",
 		stops:     programs.Consul.Unit,
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_url")),
@@ -220,7 +220,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: programs.Configd.Unit},
 		pattern: "libbsd.so.0",
-		meaning: "configd cannot start because netcat is missing a library",
+		meaning: "configd cannot start because the library libbsd is missing",
 		stops:   programs.Configd.Unit,
 		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
