@@ -530,6 +530,10 @@ func (j loginsJudge) judgeLastLogin(result loginsResult, doubt string) checks.Fi
 	finding := clientsCheck.Pass(result, target, "a mail client has logged in within the last hour")
 	effect := userservice.MailClients.Works(last.Success, "last %s %s ago", last.Noun(), amount.Age(age))
 	switch {
+	case age > streak.MaxSuccessAge && data.Coverage.Omission != "" && result.At.Sub(data.Coverage.Start) < streak.MaxSuccessAge:
+		const format = "no login of a mail client was logged since a log was rotated, and %s"
+		finding = clientsCheck.Skip(result, target, format, data.Coverage.Omission.Describe())
+		effect = userservice.MailClients.NotSeen(format, data.Coverage.Omission.Describe())
 	case age > streak.MaxSuccessAge:
 		finding = clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last %s", period)
 		effect = userservice.MailClients.NotSeen("no login in the last %s; log in with a mail client, and run the check again", period)

@@ -179,7 +179,7 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 		key:     string(failures.Route),
 		text:    checks.Textf("%s stopped the last %s %s", culprit, checks.CountOf(failures.Subjects, "message"), origin),
 		remedy:  failures.stoppedMailRemedy(apply.On(j.scope, j.mta)).OnNode(j.mta),
-		effects: services.brokenAt(j.mta, "a filter or a rule stops all mail"),
+		effects: services.brokenAt(j.mta, "a filter or a rule stopped the latest messages"),
 	}
 	if j.isRefusedBySigningPort(failures.failingHop()) {
 		problem.causes = []checks.FindingRef{openRelayCheck.Ref(j.mta)}
@@ -253,7 +253,7 @@ func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProble
 		key:     string(postfixlog.RouteInternet),
 		text:    checks.Textf("new mail to %s has failed, and no other server has accepted mail since", destinations),
 		remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason),
-		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
+		effects: outgoingMail.brokenAt(j.mta, "other mail servers accepted none of the latest messages"),
 	}
 
 	switch {

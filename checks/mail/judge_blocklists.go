@@ -33,7 +33,7 @@ func judgeBlocklists(scope checks.Scope, result checks.LocalResult[blocklistsDat
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no DNS record for a sender that is not listed").
 			WithRemedy(removeBlocklistsRemedy(apply.On(scope, mta), rejecting).Then(useLocalDNSResolverRemedy)).
-			Shows(incomingMail.brokenAt(mta, "a blocklist lists every sender")...)
+			Shows(incomingMail.brokenAt(mta, "a blocklist appears to list every sender")...)
 		return headline.Mark(finding, "a blocklist rejects all senders", "incoming mail is accepted again")
 	}
 

@@ -44,9 +44,9 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], c
 		switch {
 		case stopsMail && (filter.daemon() == programs.Milter || filter.isAddedMilter() && current.hasMilterFailure):
 			// Postfix consults it in each session, while the other filters get mail that it has accepted.
-			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.name()+" does not respond")...))
+			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.describeFault())...))
 		case stopsMail:
-			finding = finding.Shows(services.brokenAt(node, filter.name()+" does not respond")...)
+			finding = finding.Shows(services.brokenAt(node, filter.describeFault())...)
 		case finding.Status == checks.Warn:
 			finding = finding.Shows(services.notSeenAt(node, filter.name()+" is overloaded or hung; use --mail-flow")...)
 		}
@@ -68,6 +68,14 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], c
 		findings = append(findings, finding)
 	}
 	return findings
+}
+
+// describeFault returns why a filter has failed its test.
+func (f mailFilter) describeFault() string {
+	if f.State == peer.WrongProtocol {
+		return "the port of " + f.name() + " speaks another protocol"
+	}
+	return f.name() + " does not respond"
 }
 
 // judgeFilter returns a finding on whether one filter responds in its protocol.

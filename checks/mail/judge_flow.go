@@ -55,7 +55,7 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 	case delivery.ID == "":
 		return mailFlowCheck.Fail(result, mta, "the test message was not sent because %s %s", mta, delivery.Contact).
 			CausedBy(address.Port(mta, smtpPort)).
-			Shows(incomingMail.brokenAt(mta, "the MTA does not respond")...)
+			Shows(incomingMail.brokenAt(mta, "the test message could not be sent")...)
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,

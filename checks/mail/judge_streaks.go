@@ -274,11 +274,13 @@ func (j trafficJudge) isAboutOneMailbox(failures failureStreak) bool {
 // findSignOfRepair returns the end of a sentence about what has changed since the last failure, or "" if nothing has.
 func (j trafficJudge) findSignOfRepair(failures failureStreak) string {
 	_, wasRestarted := j.findRestart(failures)
+	// A filter that replies with an error may wait for another one.
+	isFiltersReply := failures.Route == postfixlog.RouteFilter && failures.Reply.Code != 0
 
 	switch {
 	case wasRestarted:
 		return "but a restart may have fixed that, and there has been no new attempt"
-	case j.current.isFilterStarting && (failures.Route == postfixlog.RouteFilter || delivery.IsMilterFailure(failures.Reason)):
+	case j.current.isFilterStarting && (isFiltersReply || delivery.IsMilterFailure(failures.Reason)):
 		return "but a mail filter is still starting"
 	case failures.Retest.State == peer.Open && failures.Route == postfixlog.RouteInternet:
 		return "but this node now reaches a large provider, and Postfix will retry"

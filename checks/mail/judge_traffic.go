@@ -261,6 +261,8 @@ func explainMissingEvidence(traffic, all []checks.Finding, judgesByMTA map[strin
 // describeSilence returns why the log has no recent success of a service.
 func (j trafficJudge) describeSilence(service userservice.Service) string {
 	switch {
+	case j.Log.Path == "" && j.Log.Omission != "":
+		return "the mail log was rotated, and " + j.Log.Omission.Describe()
 	case j.Log.Path == "":
 		return "no recent mail log was read"
 	case j.isOld():

@@ -332,7 +332,8 @@ var trafficCheck = &checks.Check{
 		"strangers and unknown recipients, and discarding spam. Three messages warn, unless all are refusals of one sender or recipient. " +
 		"Errors fail at ten attempts for three people, at five lost messages of three users, or if three providers cannot be reached. " +
 		"Refusals fail at five senders whose mail was delivered before, if they are most of those, or at 50. " +
-		"Three messages fail if Postfix names a setting that stops all mail, such as a table that was not built. " +
+		"They also fail at 20 messages of two users to three providers, or at ten if the bounces object to this server. " +
+		"Three messages fail if a milter, a filter or a transport has failed them, or if Postfix names a setting that stops all mail. " +
 		"It also warns if failures come between successes, and make up a fifth of the last 50 messages. " +
 		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",

@@ -204,7 +204,7 @@ func judgePolicyService(basis checks.Basis, scope checks.Scope, mta string, serv
 		"the policy service %s %s, but Postfix depends on it", target, service.describeFailure()).
 		Want("a reply to a policy request").
 		WithRemedy(otherPolicyServiceRemedy(apply.On(scope, mta))).
-		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
+		Shows(incomingMail.brokenAt(mta, "a policy service gives no valid reply")...)
 	if daemon := service.daemon(); daemon.Unit != "" {
 		finding = finding.CausedBy(daemon.Ref(mta)).
 			WithRemedy(daemon.RestartRemedy(scope.Vantage(mta).OS).
