@@ -44,7 +44,7 @@ type evidence struct {
 
 	// entrances holds where DNS leads the clients of a service.
 	entrances map[userservice.Service][]mark.Entrance
-	// traits holds the traits of the findings, with their probing nodes.
+	// traits holds the traits of the findings, with the nodes of their targets.
 	traits map[traitOnNode]bool
 }
 
@@ -124,7 +124,7 @@ func (e *evidence) addEffects(finding *checks.Finding) {
 
 func (e *evidence) addMarks(finding *checks.Finding) {
 	for _, trait := range finding.Marks.Traits() {
-		e.traits[traitOnNode{trait, finding.Vantage}] = true
+		e.traits[traitOnNode{trait, checks.ParseTargetName(finding.Target).Node}] = true
 	}
 	for _, shown := range finding.Marks.Faults() {
 		if fault.Kind(shown.Kind) == fault.FailsRequests {
