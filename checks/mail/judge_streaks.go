@@ -114,10 +114,10 @@ func (j trafficJudge) isHopGone(failures failureStreak) bool {
 		return false
 	}
 
-	switch {
-	case failures.Route == postfixlog.RouteRelay:
+	if failures.Route == postfixlog.RouteRelay {
 		return failures.IsNameUnknown || failures.Retest.State == peer.Refused
-	case failures.Route == postfixlog.RouteFilter:
+	}
+	if failures.Route == postfixlog.RouteFilter {
 		return j.isRefusedBySigningPort(failures.failingHop())
 	}
 	return failures.IsOfSystemAccount && findNode(j.scope, failures.Hop).Name == "" && !j.otherRoutesWork(failures)
