@@ -278,9 +278,10 @@ var roundTripCheck = &checks.Check{
 	Why: "What fails for the test account most likely fails for the users too. This shows a fault on a quiet server, and one " +
 		"that no other check knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
 		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +
-		"25, waits for them, and removes them. A failed step fails, and so does the loss of all messages. Late mail warns, and so does an account whose first " +
-		"login is refused. Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port " +
-		"25 are skipped. With outage_logins, \"outages --changes\" makes the logins too, but sends nothing. See docs/reference/test-account.md.",
+		"25, waits for them, and removes them. A failed step fails, and so do the loss of all messages and a filter's error for all of them. " +
+		"Late mail warns, and so does an account whose first login is refused. Single sign-on, a second factor, " +
+		"a protocol that is switched off and a refusal by policy on port 25 are skipped. " +
+		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing. See docs/reference/test-account.md.",
 	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
 		"printf 'Subject: test\\n\\ntest\\n' | curl --ssl-reqd --url smtp://PUBLIC_NAME:587 --user ACCOUNT " +
 		"--mail-from ACCOUNT --mail-rcpt ACCOUNT --upload-file -",

@@ -69,16 +69,12 @@ func (s failureStreak) isRefusedByAllProviders() bool {
 // isByOwnSetting reports whether Postfix has named a setting of its own that stops every message on the route. The cause is
 // then known, so a few failures are enough.
 func (s failureStreak) isByOwnSetting() bool {
-	switch reason := s.Typical(); {
-	case s.isRefusedByPostfix():
+	if s.isRefusedByPostfix() {
 		// The probe counts big messages only if the limit is too low for ordinary mail.
 		_, lacksIndex := indexFileOf(s.FailedTable)
-		return lacksIndex || delivery.IsTooBig(reason)
-	case s.Route == postfixlog.RouteHosted, s.Route == postfixlog.RouteTransport:
-		return reason == delivery.PausedTransport
-	default:
-		return requiresTLS(reason) && (s.Route == postfixlog.RouteFilter || s.Route == postfixlog.RouteMailstore)
+		return lacksIndex || delivery.IsTooBig(s.Typical())
 	}
+	return requiresTLS(s.Typical()) && (s.Route == postfixlog.RouteFilter || s.Route == postfixlog.RouteMailstore)
 }
 
 // isRefusedByPostfix reports whether the mail has never entered the queue.
