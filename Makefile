@@ -109,7 +109,7 @@ test-race: ## run the same tests with the race detector; needs a C compiler
 test-slow: ## run the tests named TestSlow…, without the race detector
 	$(LESS_GC) $(GO_TEST) -timeout 90m $(COUNT) -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
-test-days: ## simulate the days of busy servers at every size and seed; takes half an hour
+test-days: ## simulate the days of busy servers at every size and seed; takes 40 minutes
 	$(LESS_GC) $(GO_TEST) -tags long -timeout 180m -count=1 -v -run '^TestLongDays$$/$(RUN)' ./fixtures/busy
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
