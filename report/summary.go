@@ -91,8 +91,8 @@ func (r Report) hasReachedNoNode() bool {
 	})
 }
 
-// explainCounts is like describeCounts, but also says what has stopped if no line of a service does. If all services work,
-// it says what the other problems affect too, because nothing else on the last screen may explain the verdict.
+// explainCounts is like describeCounts, but also says what has stopped if no line of a service does. If all services work
+// and nothing has stopped, it says what the problems affect, because nothing else on the last screen may explain the verdict.
 func explainCounts(report Report) string {
 	isHarmed := func(service serviceResult) bool {
 		return service.State == userservice.Broken || service.State == userservice.Degraded
@@ -112,7 +112,10 @@ func explainCounts(report Report) string {
 			failures = append(failures, entry)
 		}
 	}
-	return formatCounts(report, describeAffected(report, failures), stopped)
+	if len(stopped) > 0 {
+		return formatCounts(report, nil, stopped)
+	}
+	return formatCounts(report, describeAffected(report, failures), nil)
 }
 
 // describeCounts returns a text such as "8 problems, 10 warnings". The numbers are those of the entries that the report
