@@ -17,6 +17,9 @@ type Scope struct {
 	Release platform.Release `json:"release"`
 	// Upgrade is the release that the platform is to be upgraded to. It is zero if no upgrade is planned.
 	Upgrade platform.Release `json:"upgrade,omitzero"`
+	// IsUpgradeAssumed is set if the user has named no release for the upgrade. Upgrade is then the newest known release,
+	// or in a merged run the installed one, if that is later.
+	IsUpgradeAssumed bool `json:"is_upgrade_assumed,omitempty"`
 	// Vantages are the nodes that ran probes, sorted by name.
 	// While probes are planned, the list holds only this machine.
 	Vantages []Vantage `json:"vantages"`

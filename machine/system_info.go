@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/model/support"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -135,7 +138,19 @@ func componentsFromPackages(installed []string) []platform.Component {
 	return components
 }
 
-// hasPostgresServer reports whether the installed packages include the PostgreSQL server of Ubuntu or RHEL.
+// postgresServerPattern captures the major version in the name of PostgreSQL's server package, on Ubuntu or on RHEL.
+var postgresServerPattern = lazyregexp.New(`^postgresql(?:-(\d+)|(\d+)-server)$`)
+
+// hasPostgresServer reports whether the installed packages include a PostgreSQL server of Carbonio's version, or of a
+// newer one.
 func hasPostgresServer(installed []string) bool {
-	return slices.Contains(installed, "postgresql-16") || slices.Contains(installed, "postgresql16-server")
+	return slices.ContainsFunc(installed, func(name string) bool {
+		match := postgresServerPattern.FindStringSubmatch(name)
+		if match == nil {
+			return false
+		}
+
+		major, _ := strconv.Atoi(match[1] + match[2])
+		return major >= support.PostgresVersion
+	})
 }

@@ -48,6 +48,14 @@ func TestComponents(t *testing.T) {
 			[]string{"carbonio-files-db", "postgresql-16", "service-discover-agent"},
 			[]platform.Component{platform.ComponentDatabase},
 		},
+		"a database with a newer PostgreSQL": {
+			[]string{"carbonio-files-db", "postgresql-18", "service-discover-agent"},
+			[]platform.Component{platform.ComponentDatabase},
+		},
+		"a connector beside an old server and a client": {
+			[]string{"carbonio-files-db", "postgresql-12", "postgresql-client-18", "postgresql18"},
+			[]platform.Component{platform.ComponentDBConnector},
+		},
 		"a database under Patroni, its connectors moved away": {
 			[]string{"patroni", "postgresql16-server", "service-discover-agent"},
 			[]platform.Component{platform.ComponentDatabase},

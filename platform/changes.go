@@ -86,13 +86,16 @@ type AddedPackage struct {
 	// Each is true if the package must be installed on every node of the component chosen from the field On. If Each is
 	// false, one node of that component is enough.
 	Each bool
+
+	// Until is the first release that no longer has the package. It is zero if no such release is known.
+	Until Release
 }
 
 var (
 	// Releases lists the changes of every release that carbonio-check knows, oldest first.
 	Releases []ReleaseChanges
 
-	// Newest is the latest known release. Any later release is assumed to change nothing further.
+	// Newest is the latest known release. A later release gets the same rules, except where newer software may replace them.
 	Newest Release
 )
 

@@ -18,6 +18,8 @@ var Release26_9 = registerRelease(ReleaseChanges{
 			Name: "carbonio-license-service",
 			With: ComponentDirectory,
 			On:   []Component{ComponentDirectory},
+			// The changelog of zextras/carbonio-install-ansible drops it, and the upgrade playbook removes it.
+			Until: Release{Year: 26, Month: 12},
 		},
 	},
 	Steps: []UpgradeStep{

@@ -94,8 +94,25 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, errors.New("none of the observed nodes can be evaluated: " + strings.Join(merged.Notes, "; "))
 	}
 	merged.Scope.Release = merged.releaseOfLeastDamagedRuns()
+	merged.Scope.Upgrade = upgradeTarget(merged.Scope)
 	merged.Notes = append(merged.Notes, merged.noteExcludedNodes()...)
 	return merged, nil
+}
+
+// upgradeTarget returns the release of the planned upgrade. An assumed one yields to a later release that is already
+// installed, because nobody has asked for a downgrade.
+func upgradeTarget(scope checks.Scope) platform.Release {
+	target := scope.Upgrade
+	if !scope.IsUpgradeAssumed {
+		return target
+	}
+
+	for _, vantage := range scope.PlatformVantages() {
+		if installed := vantage.Release.Series(); target.Before(installed) {
+			target = installed
+		}
+	}
+	return target
 }
 
 // noteExcludedNodes returns a note that names the nodes which Ansible's --limit has left out, or nil if there are none.

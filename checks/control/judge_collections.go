@@ -127,6 +127,10 @@ func (m controllerResult) judgeCollection(
 			WithRemedy(installCollectionRemedy(name, expected))
 	case err != nil:
 		return collectionsCheck.Unknown(m, name, "could not determine the version of the collection %s in %s", name, active.Path)
+	case m.scope.IsUpgradeAssumed && expected.Before(release.Series()):
+		return collectionsCheck.Warn(m, name, "the installed collection %s is for Carbonio %s, but this run checks an upgrade to %s",
+			name, release.Series(), expected).
+			WithRemedy(checks.Fixf("If you are going to upgrade to %s, check again with --to %[1]s.", release.Series()))
 	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
 		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the expected release is %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).

@@ -5,10 +5,12 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -59,7 +61,7 @@ func (l *linter) judgeVariableValues() {
 			platform.SourceInstallPlaybook.WithDetail("configure-videoserver"), valueValidationSource)
 	}
 	if l.isRedundant() {
-		l.requireVariable(platform.ComponentDatabase, "postgres_version", "16",
+		l.requireVariable(platform.ComponentDatabase, "postgres_version", postgresVersion,
 			"the Patroni playbook needs it to find PostgreSQL",
 			platform.SourceHAPlaybook.WithDetail("configure_postgres"))
 	}
@@ -232,6 +234,8 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 	}
 }
 
+var postgresVersion = strconv.Itoa(support.PostgresVersion)
+
 // valueProblem returns the reporting function (Warn or Fail) and the description for an invalid value, or nil and ""
 // for a valid one. Roles and broker IDs are not covered here, because they are judged together with the rest of their
 // group.
@@ -260,8 +264,9 @@ func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 		}
 
 	case "postgres_version":
-		if value != "16" {
-			return variableValuesCheck.Warn, "is not 16, the PostgreSQL version that Carbonio installs"
+		major, _ := strconv.Atoi(value)
+		if value != postgresVersion && !support.MayUsePostgres(l.nextPlaybookRelease(), major) {
+			return variableValuesCheck.Warn, "is not " + postgresVersion + ", the PostgreSQL version that Carbonio installs"
 		}
 	}
 	return nil, ""

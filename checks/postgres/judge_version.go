@@ -10,11 +10,9 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/platform"
 )
-
-// supportedMajorVersion is the major version of PostgreSQL that Carbonio supports.
-const supportedMajorVersion = 16
 
 // majorVersion returns the major part of a PostgreSQL version number: 16 for 160004.
 func majorVersion(version int) int { return version / 10000 }
@@ -26,7 +24,7 @@ func formatVersion(version int) string {
 
 // isTooOldForRelease reports whether the Carbonio release needs a newer major version of PostgreSQL.
 func isTooOldForRelease(version int, release platform.Release) bool {
-	return majorVersion(version) < supportedMajorVersion && !release.Before(platform.Release25_6)
+	return majorVersion(version) < support.PostgresVersion && !release.Before(platform.Release25_6)
 }
 
 // newerVersion returns the newer of two dotted versions, such as "4.0.5". It compares each part as a number.
@@ -129,22 +127,22 @@ func (c clusterState) judgeVersionFromLogin(result loginResult) checks.Finding {
 
 // judgePostgresVersion checks that a node runs the supported major version of PostgreSQL.
 func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version int) checks.Finding {
-	release := scope.Vantage(node).Release
-	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)
+	release := support.ReleaseOn(scope, node)
+	got, supported := formatVersion(version), strconv.Itoa(support.PostgresVersion)
 
 	switch {
-	case remote.IgnoresRelease(scope):
+	case remote.IgnoresRelease(scope), support.MayUsePostgres(release, majorVersion(version)):
 	case isTooOldForRelease(version, release):
 		tool := shell.PerOS(shell.Commandf("pg_upgradecluster"), shell.Commandf("pg_upgrade"))
 		finding := versionCheck.Fail(basis, node,
-			"%s runs PostgreSQL %s, but Carbonio %s needs version %s", node, got, release, supported).
+			"%s runs PostgreSQL %s, but Carbonio %s needs version %s", node, got, support.RulesOf(release), supported).
 			Got("%s", got).
 			Want("%s", supported).
 			WithRemedy(checks.Fixf("Back up the databases, and upgrade them to PostgreSQL %s with %s, as the release notes describe.",
 				supported, tool))
 		return headline.Mark(finding, "PostgreSQL's version is unsupported", "PostgreSQL's version is supported now")
 
-	case majorVersion(version) > supportedMajorVersion:
+	case majorVersion(version) > support.PostgresVersion:
 		finding := versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
 			Got("%s", got).
 			Want("%s", supported).

@@ -25,6 +25,7 @@ import (
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -651,11 +652,15 @@ var versionCheck = &checks.Check{
 	Why: "Carbonio supports only one major version of PostgreSQL, and different major versions cannot replicate. If the " +
 		"minor versions differ, a failover also changes the version.",
 	Manual:     manualPsql + "-c 'SHOW server_version'\nls /usr/lib/postgresql   # on Ubuntu\nls -d /usr/pgsql-*   # on RHEL",
-	Remedy:     checks.Fixf("Run the same version of PostgreSQL %d on every database node.", supportedMajorVersion),
+	Remedy:     checks.Fixf("Run the same version of PostgreSQL %d on every database node.", support.PostgresVersion),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("25.6.0"), platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,
+	Limits: []string{
+		"If the Carbonio release is newer than any that carbonio-check knows, a newer PostgreSQL passes. Some fixes still " +
+			"name the paths and the unit of the known version.",
+	},
 }
 
 var failureToleranceCheck = &checks.Check{

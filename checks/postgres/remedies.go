@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
@@ -29,13 +30,13 @@ var (
 	showJournalCommand = shell.Commandf("journalctl -u patroni -n 50")
 	listMembersCommand = patronictl("list")
 	// serverUnit is the unit that starts PostgreSQL if there is no Patroni.
-	serverUnit = shell.PerOS(shell.Commandf("%s", programs.PostgreSQL.UnitFile()), shell.Commandf("postgresql-%d.service", supportedMajorVersion))
+	serverUnit = shell.PerOS(shell.Commandf("%s", programs.PostgreSQL.UnitFile()), shell.Commandf("postgresql-%d.service", support.PostgresVersion))
 	// showServerLogCommand shows the log of a PostgreSQL without Patroni. On RHEL, the server writes to the journal only
 	// until it has opened its own log, which has a file for each day of the week.
 	showServerLogCommand = shell.PerOS(
 		shell.Commandf("tail -n 20 /var/log/postgresql/postgresql-*-main.log"),
 		shell.Commandf("journalctl -u %s -n 20\ntail -n 20 %s/log/postgresql-$(LC_ALL=C date +%%a).log",
-			serverUnit, dataDir(supportedMajorVersion)),
+			serverUnit, dataDir(support.PostgresVersion)),
 	)
 	// showWALDiskCommand shows whether the disk that holds the WAL is full.
 	showWALDiskCommand = shell.PerOS(
@@ -77,7 +78,7 @@ func (m clusterMember) clusterName() string {
 // majorVersionOrSupported returns the member's major version of PostgreSQL, or the supported one if it is unknown.
 func (m clusterMember) majorVersionOrSupported() int {
 	version, _ := m.postgresVersion()
-	return cmp.Or(majorVersion(version), supportedMajorVersion)
+	return cmp.Or(majorVersion(version), support.PostgresVersion)
 }
 
 func showJournalRemedy(node string) checks.Remedy {

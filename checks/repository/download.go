@@ -111,7 +111,7 @@ func newNodeDownloads(
 	return nodeDownloads{
 		LocalResult:    result,
 		downloadData:   data,
-		packageSystem:  packageSystemFor(scope.Vantage(result.Vantage)),
+		packageSystem:  packageSystemFor(scope, scope.Vantage(result.Vantage)),
 		sources:        sources,
 		configFailures: xslices.Filter(others, func(finding checks.Finding) bool { return finding.Status == checks.Fail }),
 	}

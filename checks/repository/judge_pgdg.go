@@ -2,13 +2,16 @@ package repository
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/read/dnfconf"
 	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // pgdgTarget is the target of the finding about PostgreSQL's repository.
@@ -114,7 +117,7 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 	}
 
 	switch {
-	case !slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool { return entry.mentionsAnyKeyword("16") }):
+	case !slices.ContainsFunc(n.postgresEntries, n.offersUsablePostgres):
 		return pgdgCheck.Fail(n, pgdgTarget, "the PostgreSQL repository is configured, but it is not enabled for PostgreSQL 16").
 			Got("%s", truncateQuotedText(n.postgresEntries[0].Raw)).
 			Want("[pgdg16] with enabled=1").
@@ -137,6 +140,19 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 		return finding
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "the PostgreSQL repository is configured at %s", n.postgresEntries[0])
+}
+
+// pgdgVersionPattern captures the major version in the ID of one of PostgreSQL's repositories for dnf.
+var pgdgVersionPattern = lazyregexp.New(`^pgdg(\d+)`)
+
+// offersUsablePostgres reports whether a dnf entry is for a version of PostgreSQL that the node's release may use.
+func (n nodeSources) offersUsablePostgres(entry repoEntry) bool {
+	if match := pgdgVersionPattern.FindStringSubmatch(entry.ID); match != nil {
+		if major, _ := strconv.Atoi(match[1]); support.MayUsePostgres(n.release, major) {
+			return true
+		}
+	}
+	return entry.mentionsAnyKeyword("16")
 }
 
 func (n nodeSources) enablePGDG16Remedy() checks.Remedy {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -18,9 +19,9 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 			"/etc/os-release does not identify the release of the operating system")}
 
 	case !n.isSupportedRelease():
-		want := n.osName + " " + strings.Join(n.supportedReleases, " or ")
+		want := support.DescribeSystems(n.release)
 		finding := osSuiteCheck.Fail(n, n.osRelease,
-			"Carbonio %s has no packages for %s", n.node.Release, cmp.Or(n.node.OS.Pretty, n.osRelease)).
+			"Carbonio %s has no packages for %s", support.RulesOf(n.release), cmp.Or(n.node.OS.Pretty, n.osRelease)).
 			Got("%s", n.osRelease).
 			Want("%s", want).
 			WithRemedy(checks.Fixf("Reinstall the node with %s.", want)).

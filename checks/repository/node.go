@@ -44,7 +44,7 @@ type parsedFile struct {
 func newNodeSources(result checks.LocalResult[sourcesData], scope checks.Scope) nodeSources {
 	node := scope.Vantage(result.Vantage)
 	data, _ := result.Data()
-	n := nodeSources{LocalResult: result, sourcesData: data, packageSystem: packageSystemFor(node), node: node}
+	n := nodeSources{LocalResult: result, sourcesData: data, packageSystem: packageSystemFor(scope, node), node: node}
 	n.isOneOfListed = soleserver.IsOneOfListed(scope, result.Vantage)
 
 	files := xslices.Filter(data.Files, func(file sourceFile) bool { return n.readsFile(file.Path) })

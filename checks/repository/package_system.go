@@ -1,10 +1,10 @@
 package repository
 
 import (
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/platform"
 )
 
@@ -12,49 +12,48 @@ import (
 type packageSystem struct {
 	// usesApt is true if the package manager is apt, and false if it is dnf.
 	usesApt bool
-	osName  string
 	// osRelease selects the repository. It is the codename on Ubuntu and the major version on RHEL.
 	osRelease string
-	// supportedReleases lists the values of osRelease for which Carbonio has packages.
-	supportedReleases []string
+	// release is the Carbonio release that the node must suit, and support says whether it has packages for osRelease.
+	release platform.Release
+	support support.Level
 	// standardPath is the source file that the Carbonio manual and the playbook write.
 	standardPath string
 }
 
 // packageSystemFor returns the node's package system, or the zero value if the node is neither Ubuntu nor RHEL.
-func packageSystemFor(node checks.Vantage) packageSystem {
+func packageSystemFor(scope checks.Scope, node checks.Vantage) packageSystem {
+	release := support.ReleaseOn(scope, node.Node)
+	level := support.OfSystem(release, node.OS)
+
 	switch node.OS.Family() {
 	case "ubuntu":
-		codenames := []string{"jammy", "noble"}
-		if node.Release.Before(platform.Release25_6) {
-			codenames = []string{"focal", "jammy"}
-		}
 		return packageSystem{
-			usesApt:           true,
-			osName:            "Ubuntu",
-			osRelease:         node.OS.Codename,
-			supportedReleases: codenames,
-			standardPath:      aptSourcesDir + "/zextras.list",
+			usesApt:      true,
+			osRelease:    node.OS.Codename,
+			release:      release,
+			support:      level,
+			standardPath: aptSourcesDir + "/zextras.list",
 		}
 
 	case "rhel":
 		major, _, _ := strings.Cut(node.OS.Version, ".")
 		return packageSystem{
-			osName:            "RHEL",
-			osRelease:         major,
-			supportedReleases: []string{"8", "9"},
-			standardPath:      dnfReposDir + "/zextras.repo",
+			osRelease:    major,
+			release:      release,
+			support:      level,
+			standardPath: dnfReposDir + "/zextras.repo",
 		}
 	}
 	return packageSystem{}
 }
 
 // isUbuntuOrRHEL reports whether Carbonio has packages for any release of the node's distribution.
-func (s packageSystem) isUbuntuOrRHEL() bool { return s.supportedReleases != nil }
+func (s packageSystem) isUbuntuOrRHEL() bool { return s.standardPath != "" }
 
-// isSupportedRelease reports whether Carbonio has packages for this release of the operating system.
+// isSupportedRelease reports whether Carbonio has, or may have, packages for this release of the operating system.
 func (s packageSystem) isSupportedRelease() bool {
-	return slices.Contains(s.supportedReleases, s.osRelease)
+	return s.osRelease != "" && s.support != support.None
 }
 
 // managerName returns "apt" or "dnf".
@@ -76,11 +75,11 @@ func (s packageSystem) carbonioURL(channel string) string {
 	return "https://repo.zextras.io/" + channel + "/rhel" + s.osRelease
 }
 
-// sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest
-// release.
+// sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it has a
+// placeholder.
 func (s packageSystem) sampleCarbonioEntry(channel string) checks.Text {
 	if !s.isSupportedRelease() {
-		s.osRelease = s.supportedReleases[len(s.supportedReleases)-1]
+		s.osRelease = "RELEASE"
 	}
 
 	if s.usesApt {

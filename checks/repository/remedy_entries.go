@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
@@ -123,7 +124,8 @@ func (n nodeSources) hasContent(file string) bool {
 // addRepositoryRemedy returns the remedy for a node that lacks a vendor's repository.
 //
 // On an installed node a person must decide. It may use another channel or be meant to get no updates, and the next
-// update could install another build of PostgreSQL. A person must also decide if another source may be a mirror.
+// update could install another build of PostgreSQL. A person must also decide if another source may be a mirror,
+// or if the vendor may have no packages for this system.
 func (n nodeSources) addRepositoryRemedy(repository shell.Command, action addRepository) checks.Remedy {
 	if !n.isSupportedRelease() {
 		return nil
@@ -133,7 +135,7 @@ func (n nodeSources) addRepositoryRemedy(repository shell.Command, action addRep
 	if disableRivals := n.disableRivalsRemedy(action); len(disableRivals) > 0 {
 		return n.withRefresh(sentence.Do(action).Then(disableRivals))
 	}
-	if n.node.Phase == checks.Health || len(n.PossibleMirrors) > 0 {
+	if n.node.Phase == checks.Health || len(n.PossibleMirrors) > 0 || n.support == support.Unknown {
 		return n.propose(sentence, action)
 	}
 	return n.automate(sentence, action)

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -21,14 +22,15 @@ func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []che
 		for _, newPackage := range change.Packages {
 			for _, result := range nodesLackingPackage(scope, results, newPackage) {
 				vantage := scope.Vantage(result.Vantage)
-				if !vantage.HasKnownRelease() || vantage.Release.Before(change.Release) {
+				if !vantage.HasKnownRelease() || vantage.Release.Before(change.Release) ||
+					!support.NeedsPackage(vantage.Release, newPackage) {
 					continue
 				}
 
 				remedy := checks.Fixf("Run the carbonio_upgrade playbook for %s, which installs and sets up new packages.",
 					vantage.Release.Series())
 				finding := packagesCheck.Warn(result, checks.ServiceTarget(newPackage.Name, result.Vantage),
-					"%s is missing the package %s, which is part of Carbonio %s and later", result.Vantage, newPackage.Name, change.Release).
+					"%s is missing the package %s, which was added in Carbonio %s", result.Vantage, newPackage.Name, change.Release).
 					WithRemedy(remedy).
 					WithSources(platform.SourceReleaseNotes.WithDetail(change.Release.String()))
 				findings = append(findings, finding)

@@ -45,6 +45,7 @@ func TestPackagesOfARelease(t *testing.T) {
 	assert.Empty(t, missingPackages(platform.Release26_9, "advanced storages"), "the other master was not probed")
 	assert.Empty(t, missingPackages(platform.Release26_9, "core", "core"), "Community Edition")
 	assert.Empty(t, missingPackages(platform.Release26_6, "advanced", "core"))
+	assert.Empty(t, missingPackages(platform.Release{Year: 99, Month: 1}, "advanced", "core"), "a later release may drop any")
 }
 
 func TestWhichNodeShouldGetANewPackage(t *testing.T) {

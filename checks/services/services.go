@@ -332,6 +332,9 @@ var packagesCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe, enabledServicesProbe},
+	Limits: []string{
+		"If the Carbonio release is newer than any that carbonio-check knows, only the main package of each role is required.",
+	},
 }
 
 var singletonCheck = &checks.Check{

@@ -3,8 +3,6 @@ package system
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -15,6 +13,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -27,8 +26,11 @@ var osCheck = &checks.Check{
 	Why: "Carbonio's packages exist only for the supported distributions. Carbonio's installer expects the same " +
 		"operating system on every node.",
 	Manual: "cat /etc/os-release",
-	Remedy: checks.Fixf("Reinstall the node with Ubuntu Server 22.04 or 24.04, RHEL 8, or RHEL 9. RHEL 9 requires " +
-		"Carbonio 25.6 or later."),
+	Remedy: checks.Fixf("Reinstall the node with a supported system. For Carbonio %s, that is %s.",
+		platform.Newest, support.DescribeSystems(platform.Newest)),
+	Limits: []string{
+		"If the Carbonio release is newer than any that carbonio-check knows, a newer Ubuntu or RHEL passes.",
+	},
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
 		platform.SourceReleaseNotes.WithDetail("25.6.0"),
@@ -122,27 +124,26 @@ func judgeOSSupport(result pernode.Result[osData]) checks.Finding {
 		return osCheck.Unknown(result, node, "/etc/os-release could not be read")
 	}
 
-	release := result.Node.Release
-	ubuntuVersions, rhelVersions := release.SupportedSystems()
-	isSupportedUbuntu := isUbuntu(os) && slices.Contains(ubuntuVersions, os.Version)
-	hasSupportedRHELVersion := slices.Contains(rhelVersions, majorVersion(os))
-
-	name := nameOfOS(os)
-	want := fmt.Sprintf("Ubuntu Server %s, or RHEL %s",
-		strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or "))
+	release := support.ReleaseOn(result.Scope, node)
+	level, rules := support.OfSystem(release, os), support.RulesOf(release)
+	name, want := nameOfOS(os), support.DescribeSystems(release)
+	isRebuild := isRHEL(os) && os.ID != "rhel"
 
 	var finding checks.Finding
 	switch {
-	case isSupportedUbuntu, os.ID == "rhel" && hasSupportedRHELVersion:
-		return summary.With(osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release), os)
-	case os.ID == "rhel" && majorVersion(os) == "9":
-		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
-	case os.ID == "rocky" && hasSupportedRHELVersion:
+	case level == support.Unknown:
+		return summary.With(osCheck.Pass(result, node,
+			"%s is not too old for Carbonio %s, whose list of supported systems is not known", name, release), os)
+	case level == support.Full && !isRebuild:
+		return summary.With(osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, rules), os)
+	case level == support.Beta && !isRebuild:
+		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL %s only as a beta", release, majorVersion(os))
+	case level == support.Full && os.ID == "rocky":
 		finding = osCheck.Warn(result, node, "%s is not officially supported, although Carbonio's installer works on it", name)
-	case isRHEL(os) && hasSupportedRHELVersion:
+	case level == support.Full:
 		finding = judgeOtherRHELRebuild(result, name)
 	default:
-		finding = osCheck.Fail(result, node, "the node runs %s, but Carbonio %s needs %s", name, release, want).
+		finding = osCheck.Fail(result, node, "the node runs %s, but Carbonio %s needs %s", name, rules, want).
 			WithRemedy(unsupportedOSRemedy(result, want))
 	}
 	return summary.With(finding, os).Got("%s", name).Want("%s", want)

@@ -96,8 +96,10 @@ func TestKnownIssues(t *testing.T) {
 func TestNewerRelease(t *testing.T) {
 	files := map[string]string{"var/lib/dpkg/status": "Package: carbonio-advanced\nStatus: install ok installed\n"}
 	later := platform.Release{Year: 99, Month: 3}
-	assert.Equal(t, renderOnMailstore(t, manualStepsCheck, platform.Newest, files, nil),
-		renderOnMailstore(t, manualStepsCheck, later, files, nil))
+	unknownSteps, hasKnownSteps := strings.CutPrefix(renderOnMailstore(t, manualStepsCheck, later, files, nil),
+		renderOnMailstore(t, manualStepsCheck, platform.Newest, files, nil))
+	assert.True(t, hasKnownSteps)
+	assert.Regexp(t, `^\s*skip upgrade.steps .*\n.*are not known.*\s*$`, unknownSteps)
 	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "does not support Carbonio"))
 	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "does not support Carbonio",
 		"the note appears even if no node was observed")

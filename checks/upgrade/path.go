@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -38,7 +39,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 			WithRemedy(checks.Fixf("Run the \"observe\" command on every node to collect its data, then evaluate all the resulting files together.")))
 	}
 
-	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
+	if newRelease := scope.Upgrade; support.IsBeyondKnown(newRelease) {
 		findings = append(findings, upgradePathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
 			"this version of carbonio-check does not support Carbonio %s, so it checks only the requirements of %s",
 			newRelease, platform.Newest).
@@ -59,6 +60,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 
 	node, newRelease := scope.Vantage(name), scope.Upgrade
 	osName := strings.TrimSpace(english.DistroName(node.OS.ID) + " " + node.OS.Version)
+	level := support.OfSystem(newRelease, node.OS)
 
 	switch {
 	case node.OS.ID == "":
@@ -75,18 +77,20 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 			WithRemedy(checks.Fixf("Specify the installed release or a newer one.").
 				Inspect("carbonio-check all --phase upgrade --to %s", node.Release))
 
-	case !supportsOS(newRelease, node.OS):
-		ubuntuVersions, rhelVersions := newRelease.SupportedSystems()
+	case level == support.None, level == support.Beta:
 		return upgradePathCheck.Fail(result, name,
-			"%s runs %s, which Carbonio %s does not support", name, osName, newRelease).
+			"%s runs %s, which Carbonio %s does not support", name, osName, support.RulesOf(newRelease)).
 			Got("%s", osName).
-			Want("Ubuntu %s, or RHEL %s", strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or ")).
+			Want("%s", support.DescribeSystems(newRelease)).
 			WithRemedy(upgradeOSRemedy(node.OS))
 	}
 
 	installed := "Carbonio"
 	if node.HasKnownRelease() {
 		installed += " " + node.Release.String()
+	}
+	if support.IsBeyondKnown(newRelease) {
+		return upgradePathCheck.Pass(result, name, "no known requirement keeps %s on %s from an upgrade to %s", installed, osName, newRelease)
 	}
 	return upgradePathCheck.Pass(result, name, "%s on %s can be upgraded to %s", installed, osName, newRelease)
 }
@@ -95,20 +99,6 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 // for its whole series, so 26.9 is no downgrade from 26.9.1.
 func isDowngrade(installed, target platform.Release) bool {
 	return target.Before(installed) && target != installed.Series()
-}
-
-// supportsOS reports whether a Carbonio release has packages for the operating system.
-func supportsOS(release platform.Release, os checks.OS) bool {
-	ubuntuVersions, rhelVersions := release.SupportedSystems()
-
-	switch os.Family() {
-	case "ubuntu":
-		return slices.Contains(ubuntuVersions, os.Version)
-	case "rhel":
-		major, _, _ := strings.Cut(os.Version, ".")
-		return slices.Contains(rhelVersions, major)
-	}
-	return false
 }
 
 // upgradeOSRemedy returns the steps that give a node a newer operating system, in the order of the Carbonio manual.

@@ -8,11 +8,12 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/platform"
 )
 
 // judgeManualSteps returns a finding for each manual step of the upgrade, or one pass if there is none.
-// It considers every release from the oldest installed one to the new one.
+// It considers every release from the oldest installed one to the new one, and does not pass if one of them is unknown.
 func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 	if len(results) == 0 {
 		return nil
@@ -45,6 +46,10 @@ func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Fin
 		}
 	}
 
+	if support.IsBeyondKnown(scope.Upgrade) || support.IsBeyondKnown(oldest) {
+		return append(findings, manualStepsCheck.Skip(basis, allNodesTargetName,
+			"the manual steps of releases after %s are not known, so read their release notes", platform.Newest))
+	}
 	if len(findings) == 0 {
 		return []checks.Finding{
 			manualStepsCheck.Pass(basis, allNodesTargetName,
@@ -105,9 +110,6 @@ func manualStepRemedy(step platform.UpgradeStep, scope checks.Scope) checks.Reme
 	return remedy
 }
 
-// minPostgresVersion is the major version of PostgreSQL that Carbonio needs before it is upgraded.
-const minPostgresVersion = 16
-
 // judgeObsoleteSoftware returns a finding for each thing on a node that must be replaced before or during the upgrade.
 func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.Finding {
 	data, hasData := result.Data()
@@ -116,8 +118,8 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 	}
 	findings := judgeKnownIssues(scope, result, data)
 
-	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < minPostgresVersion {
-		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(minPostgresVersion)
+	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < support.PostgresVersion {
+		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(support.PostgresVersion)
 		findings = append(findings, manualStepsCheck.Fail(result, "PostgreSQL",
 			"%s runs PostgreSQL %s, but the Carbonio upgrade needs PostgreSQL %s", result.Vantage, running, needed).
 			Got("PostgreSQL %s", running).

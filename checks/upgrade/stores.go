@@ -53,7 +53,7 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 	droppedTypes := droppedConnectorTypes(scope, scope.Vantage(result.Vantage))
 	if len(droppedTypes) == 0 {
 		return s3ConnectorsCheck.Skip(result, target,
-			"the upgrade to %s does not remove any S3 connector types", scope.Upgrade)
+			"the upgrade to %s is not known to remove any S3 connector type", scope.Upgrade)
 	}
 
 	connectors, hasData := result.Data()

@@ -54,6 +54,8 @@ type Request struct {
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
 	// NodesListen is set for fleet --listen.
 	NodesListen bool `json:"nodes_listen,omitempty"`
+	// IsUpgradeAssumed is set if the nodes get a default as the value of --to.
+	IsUpgradeAssumed bool `json:"is_upgrade_assumed,omitempty"`
 	// NeedsKnownHostKeys makes the playbook log in only with ssh, and only to nodes whose host keys are known.
 	NeedsKnownHostKeys bool `json:"needs_known_host_keys,omitempty"`
 	// RoundTrips is set for a scheduled run. It holds JSON, in which servers are quoted; see [Request.RoundTripRecords].

@@ -70,6 +70,7 @@ func Observe(
 	}
 	request.ControlNodeTestsLogins = true
 	request.NodesListen = opts.Listen
+	request.IsUpgradeAssumed = opts.Probes.IsUpgradeAssumed
 	request.NeedsKnownHostKeys = opts.Unattended
 	if trips := opts.Probes.RoundTrips; trips != nil {
 		request.SetRoundTripRecords(trips.Records())

@@ -41,6 +41,8 @@ type Options struct {
 	Phase checks.Phase
 	// UpgradeTo is the target release of --phase upgrade.
 	UpgradeTo string
+	// IsUpgradeAssumed is set if UpgradeTo is a default, and does not come from --to.
+	IsUpgradeAssumed bool
 	// Release is the Carbonio release to judge against. If it is empty, the installed release is used.
 	Release string
 	// Root is the directory at which the file system to check is mounted.

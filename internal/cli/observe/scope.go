@@ -194,10 +194,11 @@ func (b scopeBuilder) buildForNode(ctx context.Context, hostname string, invento
 	// The error is ignored, because the check "system.os" reports a missing os-release file.
 	vantage.OS, _ = machine.ReadOS(b.host)
 	return checks.Scope{
-		Topology: topology,
-		Release:  vantage.Release,
-		Upgrade:  upgradeTarget,
-		Vantages: []checks.Vantage{vantage},
+		Topology:         topology,
+		Release:          vantage.Release,
+		Upgrade:          upgradeTarget,
+		IsUpgradeAssumed: b.opts.IsUpgradeAssumed || b.opts.FleetRequest != nil && b.opts.FleetRequest.IsUpgradeAssumed,
+		Vantages:         []checks.Vantage{vantage},
 	}, nil
 }
 

@@ -18,6 +18,7 @@ func ExpandUpgrade(opts Options, names []string) (Options, []string) {
 	}
 
 	opts.Phase = checks.Upgrade
+	opts.IsUpgradeAssumed = opts.UpgradeTo == ""
 	opts.UpgradeTo = cmp.Or(opts.UpgradeTo, platform.Newest.String())
 	return opts, []string{runner.AllChecksKeyword}
 }

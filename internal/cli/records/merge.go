@@ -42,10 +42,10 @@ func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
 	return merged, err
 }
 
-// isUpgradedAlready reports whether the run checks for an upgrade to the newest known release, although no node has an
-// older one.
+// isUpgradedAlready reports whether the run checks for an upgrade to the newest known or an assumed release, although
+// no node has an older one.
 func isUpgradedAlready(scope checks.Scope) bool {
-	if scope.Upgrade != platform.Newest {
+	if scope.Upgrade != platform.Newest && !scope.IsUpgradeAssumed {
 		return false
 	}
 
