@@ -43,7 +43,7 @@ func TestManualExplainsVerdictsAndHeadings(t *testing.T) {
 	// A term must start with a capital letter, so that the subject "network" does not count as the heading.
 	explained := findInFiles(t, "`([A-Z][A-Za-z ]+)`",
 		"../docs/upgrade.md", "../docs/alerts.md", "../docs/object-storage.md",
-		"../docs/reference/report.md", "../docs/reference/alerts.md", "../docs/reference/s3bench.md")
+		"../docs/reference/report.md", "../docs/reference/alerts.md")
 	for _, term := range terms {
 		isExplained := slices.Contains(explained, term) || slices.Contains(explained, strings.ToUpper(term))
 		assert.True(t, isExplained, "the manual does not explain %q", term)

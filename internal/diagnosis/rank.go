@@ -16,7 +16,7 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// This file puts the incidents in the order in which to fix them. docs/reference/report.md states the same order for users.
+// This file puts the incidents in the order in which to fix them. docs/reference/report.md outlines that order for users.
 
 // A harm is what an incident does to the platform. A greater one is worse.
 type harm int
