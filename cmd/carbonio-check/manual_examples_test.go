@@ -83,7 +83,7 @@ func TestExternalHostsPage(t *testing.T) {
 		fmt.Fprintf(&table, "| `%s` | 123/udp | nodes without a configured time server | the correct time |\n", server)
 	}
 
-	compareGeneratedSection(t, repositoryRoot+"/docs/reference/external-hosts.md", "hosts", table.String()+"\n")
+	compareGeneratedSection(t, repositoryRoot+"/docs/reference/security.md", "hosts", table.String()+"\n")
 }
 
 // describeClients returns the nodes that connect to an outside service, such as "all nodes, on Ubuntu".
