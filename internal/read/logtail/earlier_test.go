@@ -3,10 +3,12 @@ package logtail
 import (
 	"encoding/binary"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -71,3 +73,38 @@ func TestLinesBeforeTheEndAreReadOnceAndInOrder(t *testing.T) {
 		assert.Equal(t, Coverage{end.Add(-time.Duration(test.want) * time.Second).UTC(), test.isCut, omissions[name]}, coverage, name)
 	}
 }
+
+// docs/reference/limits.md states this size.
+func TestCompressedFileIsOpenedUpToItsLimit(t *testing.T) {
+	const limit = 64 << 20
+
+	for size, want := range map[int]Omission{limit: "", limit + 1: TooLarge} {
+		older := linesBetween(now, 20, 10)
+		padding := strings.Repeat("\n", size-len(older.Data))
+		older.Data = append([]byte(padding), older.Data...)
+		files := fstest.MapFS{"log": linesBetween(now, 10, 0), "log.1.gz": packed(older)}
+
+		// The simulated clock keeps a busy machine from reaching maxUnpackTime.
+		synctest.Test(t, func(t *testing.T) {
+			log, err := OpenEnd(t.Context(), files, Query{Path: "/log", Now: now, Period: time.Hour, MaxBytes: 16 << 20}, 1<<20)
+			require.NoError(t, err)
+			defer log.Close()
+
+			assert.Equal(t, want, log.omission, "%d bytes", size)
+		})
+	}
+}
+
+// docs/reference/limits.md states this size, which only a query for a whole day's mail log can reach.
+func TestStreamIsSkippedUpToItsLimit(t *testing.T) {
+	const limit = 512 << 20
+
+	for size, want := range map[int64]error{limit - 1: nil, limit: errTooLarge} {
+		_, _, err := readLastBytes(t.Context(), io.LimitReader(endlessStream{}, size), 1<<20)
+		assert.ErrorIs(t, err, want, "%d bytes", size)
+	}
+}
+
+type endlessStream struct{}
+
+func (endlessStream) Read(buffer []byte) (int, error) { return len(buffer), nil }
