@@ -242,9 +242,5 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 		Got("a request for /v1/agent/members without a token returned %s", reply).
 		Want("%s to be listed as alive", habeat.Watched).
 		WithRemedy(grantConsulNodeReadRemedy)
-	finding = headline.Mark(finding, "mailboxes may fail over too soon", "mailbox failover is safe again")
-	if habeat.HasSampleToken {
-		finding = finding.WithEvidence("token", "the sample token that comes with habeat")
-	}
-	return finding
+	return headline.Mark(finding, "mailboxes may fail over too soon", "mailbox failover is safe again")
 }

@@ -24,8 +24,6 @@ import (
 const (
 	habeatTimerUnit = "habeat.timer"
 	habeatLogPath   = "/var/log/habeat.log"
-	// habeatSampleToken is the Consul token in config/habeat.yml, the sample file that habeat ships with.
-	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" // The sample token is public.
 	// habeatPromotingRole is the only value of habeat's role setting with which habeat promotes replicas.
 	habeatPromotingRole = "appserver"
 	// habeatConsulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.
@@ -50,9 +48,8 @@ type habeatData struct {
 	// down.
 	Provider string `json:"witness,omitempty"`
 	// Address is the IP address of the watched mailstore.
-	Address        string       `json:"address,omitempty"`
-	HasSampleToken bool         `json:"sample,omitempty"`
-	Timer          systemd.Unit `json:"timer"`
+	Address string       `json:"address,omitempty"`
+	Timer   systemd.Unit `json:"timer"`
 	// LastRun is the time at which habeat last finished a run. If it is unknown, LogError holds the reason.
 	LastRun  time.Time    `json:"ran,omitzero"`
 	LogError string       `json:"log,omitempty"`
@@ -96,17 +93,15 @@ func observeHabeat(ctx context.Context, host checks.Host, target targetWithoutPa
 	if err != nil {
 		return habeatData{}, err
 	}
-	token := config.value("consul", "token")
-	host.RegisterSecret(token)
+	host.RegisterSecret(config.value("consul", "token"))
 
 	watchedSection := config.value("local", "dc_check")
 	data := habeatData{
-		Role:           config.value("local", "role"),
-		Side:           config.value("local", "whoami"),
-		Provider:       config.value("local", "provider"),
-		Watched:        config.value(watchedSection, "appserver_vmname"),
-		Address:        config.value(watchedSection, "appserver_ip"),
-		HasSampleToken: token == habeatSampleToken,
+		Role:     config.value("local", "role"),
+		Side:     config.value("local", "whoami"),
+		Provider: config.value("local", "provider"),
+		Watched:  config.value(watchedSection, "appserver_vmname"),
+		Address:  config.value(watchedSection, "appserver_ip"),
 	}
 	if data.Role == "" {
 		return habeatData{}, fmt.Errorf("%s does not set a role", target.Name)
@@ -217,7 +212,7 @@ func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error)
 
 // queryMailstoreConsulStatus looks up the watched mailstore in Consul's member list, exactly as habeat does after a
 // lost ping (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. habeat never sends the
-// Consul token from its configuration file, so a sample token in that file is not a fault by itself.
+// Consul token from its configuration file.
 func queryMailstoreConsulStatus(
 	ctx context.Context, host checks.Host, agentAddress, watched string,
 ) mailstoreConsulStatus {

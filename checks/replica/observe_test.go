@@ -395,7 +395,7 @@ func TestObserveHabeat(t *testing.T) {
 	require.NoError(t, err)
 
 	wantPrefix := `{"role":"appserver","self":"secondary","watched":"mbox1.example.com","witness":"consul",` +
-		`"address":"10.0.0.21","sample":true,` +
+		`"address":"10.0.0.21",` +
 		`"timer":{"name":"habeat.timer","load":"loaded","file":"enabled","active":"active","sub":"waiting"},` +
 		`"ran":"2026-01-01T11:55:00Z",` +
 		`"locks":[{"path":"/var/tmp/appserverprom-habeat-appserver","since":"2026-01-01T12:00:00Z"}],"alive":true`
