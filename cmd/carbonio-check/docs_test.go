@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -53,28 +52,32 @@ func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".
 // subject carries an anchor for each of its checks.
 func TestIndexPage(t *testing.T) {
 	var index strings.Builder
-	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that explains its checks and settings.\n\n" +
+	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that says why its checks matter, and what they cannot see.\n" +
+		"`carbonio-check explain hosts.syntax` also shows how to do a check by hand, its general fix, where it applies, and its thresholds' [settings](reference/settings.md).\n\n" +
 		"The pages show a sample problem for each check, as the terminal report draws it, but without the row `why`. Each sample\n" +
-		"stands alone. In a full report, a problem that follows from another one belongs to the entry of its cause.\n\n" +
-		"| subject | what it covers | checks |\n|---|---|--:|\n")
+		"comes from a test case, and stands alone. In a full report, a problem that follows from another one belongs to the entry of its cause.\n\n" +
+		"| subject | what it covers | checks |\n|---|---|---|\n")
 
 	for _, module := range assembleSuite(t).Modules() {
-		var anchors strings.Builder
-		for _, check := range module.Checks {
-			if current, _ := checks.TranslateOldCheckName("platform.tolerance", ""); check.ID == current {
-				anchors.WriteString(`<a id="platformtolerance"></a>`)
-			}
-			fmt.Fprintf(&anchors, `<a id="%s"></a>`, markdownAnchor(check))
-		}
-
-		fmt.Fprintf(&index, "| [`%s`](checks/%[1]s.md) | %s | %d%s |\n",
-			module.Name, describeSubject(module.Name), len(module.Checks), &anchors)
+		links := xslices.Map(module.Checks, func(check *checks.Check) string { return linkFromIndex(module, check) })
+		fmt.Fprintf(&index, "| [`%s`](checks/%[1]s.md) | %s | %s |\n", module.Name, describeSubject(module.Name), strings.Join(links, ", "))
 	}
 
 	checkstest.Golden(t, "../../docs/checks.md", index.String())
 }
 
-// Each subject has a page with its checks, as explain prints them, a sample failure for each, and its settings.
+// linkFromIndex returns the link to a check's section, followed by the check's anchors in the index.
+func linkFromIndex(module *checks.Module, check *checks.Check) string {
+	name := strings.TrimPrefix(check.ID, module.Name+".")
+	link := fmt.Sprintf(`[%s](checks/%s.md#%s)<a id="%[3]s"></a>`, name, module.Name, markdownAnchor(check))
+
+	if current, _ := checks.TranslateOldCheckName("platform.tolerance", ""); check.ID == current {
+		link += `<a id="platformtolerance"></a>`
+	}
+	return link
+}
+
+// Each subject has a page with the title, the reason, a sample problem, the limits and the sources of each check.
 func TestSubjectPages(t *testing.T) {
 	const dir = "../../docs/checks/"
 	suite := assembleSuite(t)
@@ -83,18 +86,11 @@ func TestSubjectPages(t *testing.T) {
 	modules := suite.Modules()
 	for _, m := range modules {
 		var b strings.Builder
-		fmt.Fprintf(&b, "# %s\n\n%s. This page is generated, and its samples come from test cases.\n"+
-			"`carbonio-check explain %[1]s` prints the same explanations, without the samples.\n\n"+
-			"| check | passes when |\n|---|---|\n", m.Name, describeSubject(m.Name))
-		for _, c := range m.Checks {
-			fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", c.ID, markdownAnchor(c), strings.ReplaceAll(c.Title, "|", `\|`))
-		}
-
+		fmt.Fprintf(&b, "# %s\n\n%s. This page is generated.\n\n"+
+			"`carbonio-check explain %[1]s` adds the general fixes, the commands to check by hand, and where each check applies. "+
+			"The [settings](../reference/settings.md) have their own page.\n", m.Name, describeSubject(m.Name))
 		for _, c := range m.Checks {
 			b.WriteString(checkPageEntry(c, samples[c]))
-		}
-		if len(m.Settings) > 0 {
-			b.WriteString("\n## Settings and flags\n" + settingsTable(m.Settings))
 		}
 
 		checkstest.Golden(t, dir+m.Name+".md", b.String())
@@ -106,30 +102,22 @@ func TestSubjectPages(t *testing.T) {
 
 func checkPageEntry(c *checks.Check, sample string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n%s\n\n%s\n\nTo check by hand:\n\n```\n%s\n```\n\nTo fix it:\n\n```\n%s\n```\n\nApplies: %s.",
-		c.ID, strings.TrimSuffix(c.Title, "."), c.Why, sample, c.Manual, c.Remedy, catalogue.DescribeApplicability(c))
-	for i, n := range c.Needs {
-		b.WriteString(map[bool]string{true: " Needs: ", false: ", "}[i == 0] + n.ID)
-	}
-
-	if why := catalogue.DescribeRootNeeds(c); why != "" {
-		b.WriteString("\n\nAs root: " + why + ".")
-	}
+	fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n%s\n\n%s\n", c.ID, strings.TrimSuffix(c.Title, "."), c.Why, sample)
 	if len(c.Limits) > 0 {
-		b.WriteString("\n\nLimits:\n\n- " + strings.Join(c.Limits, "\n- "))
+		b.WriteString("\nLimits:\n\n- " + strings.Join(c.Limits, "\n- ") + "\n")
 	}
 
-	b.WriteString("\n\nSources:\n\n")
-	for _, s := range c.Sources {
-		address := s.Address
-		if file, isLocal := strings.CutPrefix(address, "docs/"); isLocal {
-			address = "../" + file
+	if sources := xslices.Filter(c.Sources, isExternalSource); len(sources) > 0 {
+		b.WriteString("\nSources:\n\n")
+		for _, s := range sources {
+			fmt.Fprintf(&b, "- [%s](%s)\n", s, s.Address)
 		}
-
-		fmt.Fprintf(&b, "- [%s](%s)\n", s, address)
 	}
 	return b.String()
 }
+
+// isExternalSource reports whether the source is somebody else's document, and not a rule or a default of carbonio-check.
+func isExternalSource(source platform.Source) bool { return strings.HasPrefix(source.Address, "https://") }
 
 // The reference lists every setting, with its default.
 func TestSettingsPage(t *testing.T) {
@@ -144,21 +132,14 @@ func settingsTable(settings []checks.AnySetting) string {
 	b.WriteString("\n| setting | default | range | description |\n|---|---|---|---|\n")
 	for _, s := range settings {
 		info := s.About()
-		key := "`" + info.Key + "`"
-		if info.Key == "" {
-			key = "`--" + info.Flag + "`"
-		}
-
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", key, defaultForTable(info), info.Bounds, info.Doc+citeOutsideSources(info))
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", info.Key, defaultForTable(info), info.Bounds, info.Doc+citeExternalSources(info))
 	}
 	return b.String()
 }
 
-// citeOutsideSources returns a sentence that names the documents behind a default, or "" if the default is our own.
-func citeOutsideSources(info checks.SettingInfo) string {
-	sources := xslices.Filter(info.Sources, func(source platform.Source) bool {
-		return source.Address != platform.SourcePolicy.Address
-	})
+// citeExternalSources returns a sentence that names the documents behind a default, or "" if the default is our own.
+func citeExternalSources(info checks.SettingInfo) string {
+	sources := xslices.Filter(info.Sources, isExternalSource)
 	if len(sources) == 0 {
 		return ""
 	}
@@ -178,7 +159,7 @@ func defaultForTable(info checks.SettingInfo) string {
 	raw, err := json.Marshal(formatDefault(info.Default))
 	text := strings.Trim(string(raw), `"`)
 	switch {
-	case err != nil || info.Key == "" || strings.HasPrefix(text, "{") || text == "null":
+	case err != nil || strings.HasPrefix(text, "{") || text == "null":
 		return "none"
 	case len(text) > 40:
 		return "the list in configuration.sample.yaml"
