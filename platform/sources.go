@@ -1,5 +1,5 @@
-// This file lists every document that a check, a port or an upgrade step cites.
-// TestSources in package subjects verifies that each of them is cited somewhere.
+// This file lists the documents that a check, a port or an upgrade step cites. Of a manual, a check cites one page, with
+// internal/model/cite. TestSources in package subjects verifies that each document is cited somewhere.
 
 package platform
 
@@ -35,10 +35,10 @@ func removedManualPage(commit, path string) string {
 	return zextrasGitHubURL + "tech-doc/blob/" + commit + "/source/carbonio/" + path
 }
 
-// SourcePolicy is cited for a threshold that no external document states and that carbonio-check chose itself.
+// SourcePolicy is cited for a rule or a default that no external document states and that carbonio-check chose itself.
 var SourcePolicy = Source{
-	Title:   "carbonio-check default, which can be changed in the configuration",
-	Address: "docs/configuration.md",
+	Title:   "carbonio-check's own rule",
+	Address: "docs/checks.md",
 }
 
 // These sources are pages of the Carbonio manual and its release notes.
@@ -288,7 +288,7 @@ var (
 		Address: "https://patroni.readthedocs.io/en/latest/rest_api.html",
 	}
 	SourceConsulDocs = Source{
-		Title:   "Consul documentation, HTTP API",
+		Title:   "Consul documentation",
 		Address: "https://developer.hashicorp.com/consul/api-docs",
 	}
 	SourceKafkaDocs = Source{

@@ -14,7 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // allowedImports lists, by directory, the project packages that it may import apart from its own and the [helpers].
@@ -190,11 +192,13 @@ func TestSources(t *testing.T) {
 	}
 	require.NotZero(t, citations)
 
-	const settingsPage = "docs/configuration.md"
-	require.FileExists(t, "../"+settingsPage)
+	ownPages := []string{cite.SettingsAddress, platform.SourcePolicy.Address}
+	for _, page := range ownPages {
+		require.FileExists(t, "../"+page)
+	}
 	for _, check := range programSuite(t).Checks() {
 		for _, source := range check.Sources {
-			isValid := strings.HasPrefix(source.Address, "https://") || source.Address == settingsPage
+			isValid := strings.HasPrefix(source.Address, "https://") || slices.Contains(ownPages, source.Address)
 			assert.True(t, isValid, "%s: %s", check.ID, source.Address)
 		}
 	}

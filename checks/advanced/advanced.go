@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
@@ -70,7 +71,7 @@ var licenceCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo'",
 	Remedy: checks.Fixf("Get a new or extended subscription from Zextras, then activate its token in the Admin " +
 		"Panel under Subscriptions."),
-	Sources:    []platform.Source{platform.SourceManualLicense, platform.SourcePolicy.WithDetail("licence_days")},
+	Sources:    []platform.Source{platform.SourceManualLicense, cite.Settings(carbonio.LicenceWarnDaysSetting)},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{licenceProbe},

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/platform"
 )
 
@@ -128,7 +129,7 @@ var smartScanCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
 	Remedy: checks.Fixf("Start a SmartScan. On a busy server, run it outside peak hours, because it reads every changed mailbox.").
 		RunHere("%s", fix.AsZextras("carbonio backup doSmartScan start")),
-	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
+	Sources:    []platform.Source{platform.SourceManualBackup, cite.Settings(maxBackupAgeSetting)},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{smartScanProbe, destinationProbe},
@@ -180,7 +181,7 @@ var ldapDumpCheck = &checks.Check{
 		RunHere("%s", fix.AsZextras("carbonio backup doBackupLDAP start")),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("LDAP backup"),
-		platform.SourcePolicy.WithDetail("backup_age"),
+		cite.Settings(maxBackupAgeSetting),
 	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,

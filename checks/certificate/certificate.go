@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -186,7 +187,7 @@ var expiryCheck = &checks.Check{
 		InspectHere("%s", fix.AsZextras("zmcertmgr viewdeployedcrt")),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"),
-		platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail"),
+		cite.Settings(expiryWarnDaysSetting, expiryFailDaysSetting),
 	},
 	Probes:  []checks.AnyProbe{filesProbe, portProbe},
 	Wants:   certToDeploySetting,
@@ -224,7 +225,7 @@ var strengthCheck = &checks.Check{
 	Remedy: checks.Fixf("Request a certificate with a key of at least 2048 bits and a SHA-256 signature." + newKeyWarning),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"),
-		platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2"),
+		cite.Page(cite.OpenSSLManual, "man3/SSL_CTX_set_security_level/", "SSL_CTX_set_security_level(3), level 2"),
 	},
 	Probes: []checks.AnyProbe{filesProbe},
 	Wants:  certToDeploySetting,

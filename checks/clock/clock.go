@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/platform"
 )
 
@@ -81,6 +82,7 @@ var timeSourcesCheck = &checks.Check{
 		platform.SourcePolicy,
 		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronized"),
 		platform.SourceRFC5905.WithDetail("which replies must not be used"),
+		cite.Settings(ntpServersSetting),
 	},
 	Probes: clockStateAndServerProbes,
 }
@@ -113,9 +115,8 @@ var offsetCheck = &checks.Check{
 		"correlated. Kerberos rejects a difference of 5 minutes, and S3 rejects a difference of 15 minutes.",
 	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # does not " +
 		"change the clock",
-	Remedy: checks.Fixf("Use the time service to correct the clock. Stop Carbonio first, because a sudden time change can harm its running services."),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail; Carbonio's documentation " +
-		"states no limit")},
+	Remedy:  checks.Fixf("Use the time service to correct the clock. Stop Carbonio first, because a sudden time change can harm its running services."),
+	Sources: []platform.Source{cite.Settings(warnOffsetSetting, failOffsetSetting)}, // Carbonio's documentation states no limit.
 	Needs:   []*checks.Check{timeSourcesCheck},
 	Probes:  clockStateAndServerProbes,
 	Metrics: []*checks.Metric{offsetMetric},

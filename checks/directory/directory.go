@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
@@ -277,7 +278,7 @@ var serverIDCheck = &checks.Check{
 		repairProcedure),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
-		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
+		cite.Page(platform.SourceOpenLDAPDocs, "replication.html", "multi-provider"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -313,7 +314,7 @@ var writableCheck = &checks.Check{
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
 	Remedy: checks.Fixf("In that server's cn=config, set olcReadOnly to FALSE and delete olcRestrict."),
 	Sources: []platform.Source{
-		platform.SourceOpenLDAPDocs.WithDetail("slapd-config: olcReadOnly, olcRestrict"),
+		cite.ManPage("slapd-config", 5).WithDetail("slapd-config(5), olcReadOnly and olcRestrict"),
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),
 	},
 	Phases:     healthPhaseOnly,
@@ -333,8 +334,9 @@ var databaseSpaceCheck = &checks.Check{
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
 	Remedy: checks.Fixf("In that server's cn=config, increase the database's olcDbMaxSize."),
 	Sources: []platform.Source{
-		platform.SourcePolicy,
-		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages"),
+		cite.Settings(databaseUsageWarnSetting, databaseUsageFailSetting),
+		cite.ManPage("slapd-mdb", 5).WithDetail("slapd-mdb(5), maxsize"),
+		cite.Page(cite.OpenLDAPCode, "servers/slapd/back-mdb/monitor.c", "olmMDBPages"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -357,9 +359,9 @@ var futureCSNCheck = &checks.Check{
 			"Then run the checks as root on an LDAP server, to get the commands that give the master a new server ID.").
 			Inspect("carbonio-check directory")),
 	Sources: []platform.Source{
-		platform.SourcePolicy,
+		cite.Settings(futureCSNToleranceSetting),
 		platform.SourceRFC4533,
-		platform.SourceOpenLDAPDocs.WithDetail("replication: the clocks of all masters must agree"),
+		cite.Page(platform.SourceOpenLDAPDocs, "replication.html", "the clocks of all masters must agree"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -389,6 +391,7 @@ var csnCheck = &checks.Check{
 		platform.SourceManualHAStatus.WithDetail("zmreplchk"),
 		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"),
 		platform.SourceRFC4533,
+		cite.Settings(lagWarnSetting, lagFailSetting),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -422,7 +425,7 @@ var entryCountCheck = &checks.Check{
 	Remedy: checks.Fixf("Export every LDAP server with zmslapcat. Then follow %s.", repairProcedure),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
-		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries"),
+		cite.Page(cite.OpenLDAPCode, "servers/slapd/back-mdb/monitor.c", "olmMDBEntries"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -442,7 +445,7 @@ var contentsCheck = &checks.Check{
 		"paste - - - - | sort   # on each master, then compare",
 	Remedy: checks.Fixf("Export every LDAP server with zmslapcat. Then follow %s.", repairProcedure),
 	Sources: []platform.Source{
-		platform.SourcePolicy.WithDetail(minEntryAgeSetting.Key),
+		cite.Settings(minEntryAgeSetting),
 		platform.SourceRFC4533,
 	},
 	Phases:     healthPhaseOnly,
@@ -466,7 +469,7 @@ var replicationLinksCheck = &checks.Check{
 		"nothing changes, a broken connection looks the same as an idle one.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
 	Remedy:     checks.Fixf("Read the replication log on the server whose connection is down.").Inspect("%s", showSyncreplLogCommand),
-	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
+	Sources:    []platform.Source{cite.Page(cite.OpenLDAPCode, "servers/slapd/syncrepl.c", "olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     []checks.AnyProbe{serversProbe, localServerProbe},

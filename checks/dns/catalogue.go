@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -78,8 +79,8 @@ var resolversCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualMonitoring,
-		platform.SourceManPages.WithDetail("resolv.conf(5)"),
-		platform.SourcePolicy.WithDetail("the response time"),
+		cite.ManPage("resolv.conf", 5),
+		cite.Settings(maxResolverLatencySetting),
 	},
 	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe, externalNamesProbe},
 	Limits: []string{
@@ -114,7 +115,7 @@ var forwardLookupCheck = &checks.Check{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualScenarioHA.WithDetail("an empty answer is a DNS resolution problem"),
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
-		platform.SourcePostfixDocs.WithDetail("postconf.5.html, lmtp_host_lookup"),
+		cite.Page(platform.SourcePostfixDocs, "postconf.5.html#lmtp_host_lookup", "lmtp_host_lookup"),
 	},
 	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe, ownIPv6Probe}),
 	Limits: []string{

@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -23,7 +24,7 @@ var syntaxCheck = &checks.Check{
 	Remedy: checks.Fixf("Write the address first on the line, followed by the full name and the short name."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
-		platform.SourceManPages.WithDetail("hosts(5)"),
+		cite.ManPage("hosts", 5),
 		platform.SourceManualScenarioHA.WithDetail("shows the line in the wrong order"),
 	},
 	Probes: fileAndIdentityProbes,
@@ -110,7 +111,7 @@ var duplicatesCheck = &checks.Check{
 	Remedy: checks.Fixf("Keep one line for each node in /etc/hosts, and comment out the duplicate lines."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("one line for each node"),
-		platform.SourceManPages.WithDetail("hosts(5)"),
+		cite.ManPage("hosts", 5),
 	},
 	Probes: fileAndIdentityProbes,
 }
@@ -148,7 +149,7 @@ var lookupOrderCheck = &checks.Check{
 	Manual: "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
 	Remedy: checks.Fixf("On the hosts line in /etc/nsswitch.conf, put files before dns."),
 	Sources: []platform.Source{
-		platform.SourceManPages.WithDetail("nsswitch.conf(5)"),
+		cite.ManPage("nsswitch.conf", 5),
 		platform.SourceManualRequirements.WithDetail("each node must resolve the names of all other nodes"),
 	},
 	Probes: []checks.AnyProbe{nsswitchProbe},

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -24,7 +25,7 @@ var permissionsCheck = &checks.Check{
 		"Tests that you run as root still succeed.",
 	Manual:  "ls -lL /etc/hosts\nrunuser -u nobody -- head -1 /etc/hosts",
 	Remedy:  checks.Fixf("Make /etc/hosts readable by all users.").Do(makeHostsReadable(permissions.Target{})),
-	Sources: []platform.Source{platform.SourceManPages.WithDetail("hosts(5)")},
+	Sources: []platform.Source{cite.ManPage("hosts", 5)},
 	Probes:  []checks.AnyProbe{permissionsProbe},
 }
 

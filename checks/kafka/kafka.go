@@ -13,6 +13,7 @@ package kafka
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -235,7 +236,7 @@ var spaceCheck = &checks.Check{
 	Remedy: checks.Fixf("Enlarge the disk. A shorter retention deletes messages, so use it only while every mailbox replica "+
 		"is up to date. Do not delete Kafka's files manually.").
 		Inspect("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
-	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
+	Sources:    []platform.Source{cite.Settings(spaceFreeSetting)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,

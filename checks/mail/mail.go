@@ -21,6 +21,7 @@ import (
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/logtail"
@@ -124,7 +125,7 @@ var (
 		platform.SourcePolicy)
 	signatureAgeFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
 		"Fail if the virus signatures are older than this.",
-		platform.SourceClamAVDocs.WithDetail("a database older than 7 days is outdated"))
+		cite.Page(cite.ClamAVCode, "libclamav/cvd.c", "a database older than 7 days is outdated"))
 )
 
 type ageSetting = checks.Setting[platform.Duration]
@@ -311,7 +312,10 @@ var acceptanceCheck = &checks.Check{
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
 	Remedy: checks.Fixf("Fix the error that Postfix has logged.").
 		InspectHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", programs.MailLog),
-	Sources:    []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourcePolicy},
+	Sources: []platform.Source{
+		cite.Page(platform.SourcePostfixDocs, "SMTPD_ACCESS_README.html", "relay and access control"),
+		platform.SourcePolicy,
+	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{acceptanceProbe},
@@ -339,7 +343,11 @@ var trafficCheck = &checks.Check{
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		InspectHere("grep -E 'reject:|status=bounced' %s | tail", programs.MailLog),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
+	Sources: []platform.Source{
+		cite.Settings(streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople, failedProvidersSetting,
+			refusedClientsSetting, bouncedRecipientsSetting, restartGraceSetting),
+		platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl"),
+	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{trafficProbe, logWriterProbe},
@@ -392,7 +400,7 @@ var sendersCheck = &checks.Check{
 	Manual: "grep -o 'sasl_username=[^,]*' " + programs.MailLog + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
 	Remedy: checks.Fixf("Find out whether the account's owner meant to send this mail. If not, lock the account and change its password.").
 		InspectHere("grep sasl_username= %s | tail", programs.MailLog),
-	Sources:    []platform.Source{platform.SourcePolicy},
+	Sources:    []platform.Source{cite.Settings(hourlyRecipientsSetting)},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{sendersProbe},
@@ -425,7 +433,7 @@ var policyServicesCheck = &checks.Check{
 		"nc -zv localhost 10031     # cbpolicyd",
 	Remedy: otherPolicyServiceRemedy(apply.Node{}),
 	Sources: []platform.Source{
-		platform.SourcePostfixDocs.WithDetail("SMTPD_POLICY_README.html"),
+		cite.Page(platform.SourcePostfixDocs, "SMTPD_POLICY_README.html", "policy delegation"),
 		platform.SourceCoreRepo.WithDetail("smtpd_recipient_restrictions.cf"),
 	},
 	Phases:     healthPhaseList,
@@ -452,8 +460,9 @@ var queueCheck = &checks.Check{
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
 		InspectHere("%s | tail -n 50", fix.AsZextras(postqueue.Path+" -p")),
 	Sources: []platform.Source{
-		platform.SourcePolicy,
-		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),
+		cite.Settings(stalledAgeSetting, stalledMessagesSetting, incomingAgeWarnSetting, deferredWarnSetting, deferredFailSetting,
+			heldWarnSetting, throttledMessagesSetting, dominantSenderSetting),
+		cite.Page(platform.SourcePostfixDocs, "postqueue.1.html", "postqueue(1)"),
 		platform.SourceCoreUtilsRepo.WithDetail("postfix-prometheus.pl"),
 	},
 	Phases:     healthPhaseList,
@@ -492,7 +501,8 @@ var ldapLookupsCheck = &checks.Check{
 		InspectHere("%s", queryCommand(domainLookupTable)),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
-		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
+		cite.Page(platform.SourcePostfixDocs, "postmap.1.html", "postmap(1)"),
+		cite.Page(platform.SourcePostfixDocs, "ldap_table.5.html", "ldap_table(5)"),
 	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -594,9 +604,9 @@ var antivirusCheck = &checks.Check{
 	Remedy: checks.Fixf("Read the virus scanner's log.").InspectHere(clamdLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV"),
-		platform.SourceClamAVDocs,
+		cite.Page(platform.SourceClamAVDocs, "manual/Usage/ClamdProtocol.html", "the protocol of clamd"),
 		platform.SourceCoreRepo.WithDetail("amavisd.conf.in"),
-		platform.SourcePolicy.WithDetail("the age"),
+		cite.Settings(signatureAgeWarnSetting, signatureAgeFailSetting),
 	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -621,7 +631,7 @@ var openRelayCheck = &checks.Check{
 			fix.AsZextras("%s mynetworks smtpd_relay_restrictions", carbonio.PostconfPath),
 			fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaMyNetworks")),
 	Sources: []platform.Source{
-		platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"),
+		cite.Page(platform.SourcePostfixDocs, "SMTPD_ACCESS_README.html", "relay and access control"),
 		platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks"),
 	},
 	Phases: healthPhaseList,
@@ -650,7 +660,8 @@ var blocklistsCheck = &checks.Check{
 	Remedy: useLocalDNSResolverRemedy,
 	Sources: []platform.Source{
 		platform.SourceRFC5782.WithDetail("§5"),
-		platform.SourcePostfixDocs.WithDetail("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites"),
+		cite.Page(platform.SourcePostfixDocs, "postconf.5.html#reject_rbl_client", "reject_rbl_client"),
+		cite.Page(platform.SourcePostfixDocs, "postconf.5.html#postscreen_dnsbl_sites", "postscreen_dnsbl_sites"),
 	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,

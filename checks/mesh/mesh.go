@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/apply"
@@ -173,7 +174,7 @@ var certificateCheck = &checks.Check{
 	Manual: "grep cert_file /etc/zextras/service-discover/*.json\n" +
 		"openssl x509 -noout -dates -in /var/lib/service-discover/dc1-*-consul-0.pem",
 	Remedy:  checks.Fixf("Replace the certificate with a new one from the same CA, and restart service-discover."),
-	Sources: []platform.Source{platform.SourceServiceDiscoverRepo, platform.SourcePolicy.WithDetail(certificateWarnSetting.Key)},
+	Sources: []platform.Source{platform.SourceServiceDiscoverRepo, cite.Settings(certificateWarnSetting)},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{certificateProbe},
 	Limits: []string{
@@ -248,7 +249,7 @@ var replicationCheck = &checks.Check{
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health | " +
 		"jq '.Servers[] | {Name, LastIndex}'",
 	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Inspect("%s", inspectAgentCommand),
-	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot")},
+	Sources: []platform.Source{cite.Page(platform.SourceConsulDocs, "api-docs/operator/autopilot", "autopilot")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, replicationProbe},
 	Limits: []string{
@@ -266,7 +267,7 @@ var autopilotCheck = &checks.Check{
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
 	Remedy: checks.Fixf("Read the log on the unhealthy server.").Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{
-		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
+		cite.Page(platform.SourceConsulDocs, "api-docs/operator/autopilot", "autopilot"),
 		platform.SourceManualScenarioHA,
 	},
 	Phases: healthPhaseList,
@@ -307,7 +308,7 @@ var failureToleranceCheck = &checks.Check{
 	Remedy: checks.Fixf("Start service-discover on the Consul server that is down.").Run("%s", startAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
-		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
+		cite.Page(platform.SourceConsulDocs, "docs/concept/consensus", "the quorum is n/2+1"),
 	},
 	Phases:   healthPhaseList,
 	Probes:   []checks.AnyProbe{agentProbe, replicationProbe, standbyPort.Probe},

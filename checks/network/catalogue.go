@@ -3,6 +3,7 @@ package network
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -35,7 +36,7 @@ var pingCheck = &checks.Check{
 	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Inspect("%s", showNetworkCommands),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("ping between all pairs"),
-		platform.SourcePolicy.WithDetail("the round-trip time"),
+		cite.Settings(maxRTTSetting),
 	},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
@@ -68,7 +69,7 @@ var mtuCheck = &checks.Check{
 	Manual: "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
 	Remedy: checks.Fixf(`Set the same MTU on every node. If that MTU is below 1500, also set policy.mtu. ` +
 		`Allow ICMP "fragmentation needed" in every firewall.`),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
+	Sources: []platform.Source{cite.Settings(minMTUSetting)},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
 	Limits: []string{
@@ -193,6 +194,7 @@ var outboundCheck = &checks.Check{
 		platform.SourceManualPreliminaries,
 		platform.SourceManualRequirements,
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
+		cite.Settings(outboundSetting),
 	},
 	Probes: []checks.AnyProbe{outboundProbe},
 	Local:  true,

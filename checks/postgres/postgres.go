@@ -24,6 +24,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/probe/responsetime"
@@ -337,7 +338,8 @@ var replicasCheck = &checks.Check{
 		Inspect("%s\n%s", showJournalCommand, showWALDiskCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: maximum_lag_on_failover 1048576"),
-		platform.SourcePatroniDocs.WithDetail("patronictl"),
+		cite.Page(platform.SourcePatroniDocs, "patronictl.html", "patronictl"),
+		cite.Settings(replicaLagSetting, replayWaitSetting),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -364,7 +366,7 @@ var failoverPausedCheck = &checks.Check{
 	Remedy: checks.Fixf("When the maintenance is over, resume automatic failover with patronictl resume. First back up the data "+
 		"directory of every former leader, because Patroni then discards the commits that the new leader lacks.").
 		Inspect("%s", listMembersCommand),
-	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
+	Sources:    []platform.Source{cite.Page(platform.SourcePatroniDocs, "pause.html", "pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
@@ -400,7 +402,7 @@ var configurationCheck = &checks.Check{
 		Run("%s", patronictl("edit-config")),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
-		platform.SourcePatroniDocs.WithDetail("dynamic configuration"),
+		cite.Page(platform.SourcePatroniDocs, "dynamic_configuration.html", "dynamic configuration"),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -437,7 +439,7 @@ var connectionsCheck = &checks.Check{
 	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
 	Remedy: checks.Fixf("Find out which clients hold the connections, and restart the service that holds too many.").
 		Inspect("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualHAConfiguration},
+	Sources:    []platform.Source{cite.Settings(connectionUsageSetting), platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -483,8 +485,7 @@ var wraparoundCheck = &checks.Check{
 	Manual: manualPsql + "-c 'SELECT datname, age(datfrozenxid), mxid_age(datminmxid) FROM pg_database'",
 	Remedy: wraparoundRemedy,
 	Sources: []platform.Source{
-		platform.SourcePolicy.WithDetail(wraparoundWarnSetting.Key),
-		platform.SourcePolicy.WithDetail(wraparoundFailSetting.Key),
+		cite.Settings(wraparoundWarnSetting, wraparoundFailSetting),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -507,7 +508,7 @@ var locksCheck = &checks.Check{
 	Manual: manualPsql + "-c '" + blockersQuery + "'",
 	Remedy: checks.Fixf("Find the blocking session. Terminate it unless it is doing necessary work, such as a backup.").
 		Inspect("%s", psql("-c '"+blockersQuery+"' -c 'TABLE pg_prepared_xacts'")),
-	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(lockWaitSetting.Key)},
+	Sources:    []platform.Source{cite.Settings(lockWaitSetting)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -524,7 +525,7 @@ var archiveCheck = &checks.Check{
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
 	Remedy: checks.Fixf("Check the archive command and its destination. Do not delete WAL files manually.").
 		Inspect("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
-	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(archiveWaitSetting.Key)},
+	Sources:    []platform.Source{cite.Settings(archiveWaitSetting, slotRetainedWALSetting)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
@@ -543,7 +544,7 @@ var replicationSlotsCheck = &checks.Check{
 		"server is gone for good, because it cannot catch up afterwards.").
 		Inspect("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
-		platform.SourcePolicy,
+		cite.Settings(slotRetainedWALSetting),
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true"),
 	},
 	Phases:     healthPhaseOnly,

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/platform"
 )
 
@@ -118,6 +119,7 @@ var licenceCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
 		platform.SourceManualLicense,
+		cite.Settings(carbonio.LicenceWarnDaysSetting),
 	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
@@ -172,7 +174,7 @@ var accountReplicasCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("monitoring"),
 		platform.SourceManualUserMailReplica.WithDetail("monitoring"),
-		platform.SourcePolicy.WithDetail("how far behind"),
+		cite.Settings(maxLagSetting),
 	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,

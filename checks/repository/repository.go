@@ -23,6 +23,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/platform"
 )
 
@@ -104,9 +105,13 @@ var syntaxCheck = &checks.Check{
 	Manual: "# On Ubuntu:\napt-get update --print-uris\napt-cache policy\n# On RHEL:\ndnf repolist -v zextras",
 	Remedy: checks.Fixf("Write the entry in %s as described under Preliminaries > Repositories in Carbonio's documentation.",
 		shell.PerOS(shell.Sentencef("zextras.list"), shell.Sentencef("zextras.repo"))),
-	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
-	Needs:   []*checks.Check{sourceFileCheck},
-	Probes:  sourcesProbes,
+	Sources: []platform.Source{
+		repositoriesManualSection,
+		cite.Page(cite.APTManual, "sources.list.5.en.html", "sources.list(5)"),
+		cite.DNFConf,
+	},
+	Needs:  []*checks.Check{sourceFileCheck},
+	Probes: sourcesProbes,
 }
 
 var osSuiteCheck = &checks.Check{
@@ -151,7 +156,7 @@ var signingKeyCheck = &checks.Check{
 	Remedy: checks.Fixf("Install the key as described under Preliminaries > Repositories in Carbonio's documentation, and "+
 		"check that its fingerprint is %s.",
 		zextrasFingerprint),
-	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
+	Sources: []platform.Source{repositoriesManualSection, cite.Page(cite.APTManual, "apt-key.8.en.html", "apt-key(8)")},
 	Probes:  sourcesProbes,
 	Lines:   true,
 	Limits: []string{

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench"
 )
@@ -212,7 +213,7 @@ var clockSkewCheck = &checks.Check{
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
 	Remedy: checks.Fixf("Check this node's clock. If it is correct, fix the object storage's clock.").
 		InspectHere("carbonio-check clock"),
-	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
+	Sources:    []platform.Source{cite.Page(platform.SourceAmazonS3Docs, "ErrorResponses.html", "error RequestTimeTooSkewed")},
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
@@ -276,7 +277,7 @@ var lifecycleCheck = &checks.Check{
 	Remedy: checks.Fixf("Remove the bucket's lifecycle rules that delete or archive objects."),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("no bucket rules that affect mail"),
-		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
+		cite.Page(platform.SourceAmazonS3Docs, "API_LifecycleRule.html", "LifecycleRule"),
 	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoreComponentList,
@@ -295,7 +296,7 @@ var operationsCheck = &checks.Check{
 	Remedy: checks.Fixf("Check whether a proxy in front of the object storage refuses these requests. If the object storage itself refuses them, switch to one that supports them."),
 	Sources: []platform.Source{
 		platform.SourceManualStorages.WithDetail("the minimal actions"),
-		platform.SourceAmazonS3Docs,
+		cite.Page(platform.SourceAmazonS3Docs, "API_Operations_Amazon_Simple_Storage_Service.html", "actions"),
 	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoreComponentList,
@@ -347,7 +348,7 @@ var consistencyCheck = &checks.Check{
 	Remedy: checks.Fixf("Make sure that all servers behind the endpoint share the same storage, with no cache or delayed replication between them."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
-		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
+		cite.Page(cite.S3UserGuide, "Welcome.html#ConsistencyModel", "strong read-after-write consistency"),
 	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
@@ -368,7 +369,7 @@ var writeTimeCheck = &checks.Check{
 		"The check uses the median of up to four writes, so a single slow write causes no warning.",
 	Manual:     "time aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe",
 	Remedy:     checks.Fixf("Check the disks, the load and the replication of the object storage, and any proxy in front of it."),
-	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(maxWriteTimeSetting.Key)},
+	Sources:    []platform.Source{cite.Settings(maxWriteTimeSetting)},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
 	Probes:     bucketProbeList,
@@ -448,9 +449,12 @@ var throughputCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "reads from S3 are slow", Repair: "reads from S3 are fast enough"},
 	Why: "If reads are slow, opening and moving mail is slow for all users. According to Carbonio's documentation, " +
 		"storage slower than 100 MB/s is suitable only for secondary volumes.",
-	Manual:     benchmarkCommand,
-	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage")},
+	Manual: benchmarkCommand,
+	Remedy: slowStorageRemedy,
+	Sources: []platform.Source{
+		platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage"),
+		cite.Settings(minThroughputSetting),
+	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
 	Probes:     benchmarkProbeList,
@@ -464,13 +468,16 @@ var firstByteMetric = &checks.Metric{
 }
 
 var ttfbCheck = &checks.Check{
-	ID:         "s3.ttfb",
-	Title:      "The first byte arrives in less than 50 ms on average",
-	Headline:   checks.Headline{Problem: "S3 responds slowly", Repair: "S3 responds fast enough"},
-	Why:        "A long time to first byte delays users each time they open a message.",
-	Manual:     benchmarkCommand,
-	Remedy:     slowStorageRemedy,
-	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms")},
+	ID:       "s3.ttfb",
+	Title:    "The first byte arrives in less than 50 ms on average",
+	Headline: checks.Headline{Problem: "S3 responds slowly", Repair: "S3 responds fast enough"},
+	Why:      "A long time to first byte delays users each time they open a message.",
+	Manual:   benchmarkCommand,
+	Remedy:   slowStorageRemedy,
+	Sources: []platform.Source{
+		platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms"),
+		cite.Settings(maxTTFBSetting),
+	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
 	Probes:     benchmarkProbeList,
@@ -487,7 +494,7 @@ var benchmarkStabilityCheck = &checks.Check{
 	Remedy:   slowStorageRemedy,
 	Sources: []platform.Source{
 		platform.SourceManualS3Benchmark.WithDetail("stable with more threads"),
-		platform.SourcePolicy.WithDetail(maxSlowdownUnderLoadSetting.Key),
+		cite.Settings(maxSlowdownUnderLoadSetting),
 	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/probe/provisioning"
@@ -274,7 +275,7 @@ var meshRegistrationCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"),
 		platform.SourceManualPendingSetups,
-		platform.SourceConsulDocs.WithDetail("agent/services"),
+		cite.Page(platform.SourceConsulDocs, "api-docs/agent/service", "the agent's services"),
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{meshRegistrationProbe},
@@ -412,7 +413,7 @@ var fileDescriptorsCheck = &checks.Check{
 	Remedy: checks.Fixf("Raise the open file limit of the service, then restart it. A systemd unit sets the limit with LimitNOFILE."),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("10-carbonio.conf"),
-		platform.SourceManPages.WithDetail("proc_pid_limits(5)"),
+		cite.ManPage("proc_pid_limits", 5),
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{fileDescriptorsProbe},

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
@@ -165,7 +166,7 @@ var logSignatures = []logSignature{
 		event:   "Consul gets no UDP replies",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
-		source:      platform.SourceConsulDocs,
+		source:      cite.Page(platform.SourceConsulDocs, "docs/reference/architecture/ports", "ports"),
 		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
 	{
@@ -296,7 +297,7 @@ var logSignatures = []logSignature{
 		meaning:        "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
 		stops:          programs.Patroni.Unit,
 		hasForeignData: true,
-		source:         platform.SourcePatroniDocs,
+		source:         cite.Page(cite.PatroniCode, "patroni/ha.py", "system ID mismatch"),
 	},
 	{
 		log:           logSource{Unit: programs.Kafka.Unit},

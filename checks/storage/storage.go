@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/judge/sizing"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -165,7 +166,10 @@ var optMountCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("primary storage mounted on /opt"),
 		platform.SourceManualScenarioRedundant.WithDetail("primary storage mounted on /opt"),
-		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
+		cite.ManPage("systemd-fstab-generator", 8),
+		cite.ManPage("systemd.mount", 5),
+		cite.ManPage("systemd.unit", 5),
+		cite.ManPage("autofs", 5),
 	},
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{mountLayoutProbe},
@@ -191,7 +195,10 @@ var dataDisksCheck = &checks.Check{
 	Remedy: checks.Fixf("List each disk in /etc/fstab by its UUID, and verify the file.").
 		InspectHere("lsblk -f\nfindmnt --verify"),
 	Sources: []platform.Source{
-		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
+		cite.ManPage("systemd-fstab-generator", 8),
+		cite.ManPage("systemd.mount", 5),
+		cite.ManPage("systemd.unit", 5),
+		cite.ManPage("autofs", 5),
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe},
 	Since:  "0.2",
@@ -212,7 +219,7 @@ var optMountOptionsCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("postinst, setcap"),
 		platform.SourceCoreUtilsRepo.WithDetail("postinst, setcap"),
-		platform.SourceManPages.WithDetail("mount(8)"),
+		cite.ManPage("mount", 8),
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe},
 }
@@ -241,10 +248,14 @@ var diskErrorsCheck = &checks.Check{
 	Why: "A failing disk stops the services that store data on it, and mail can be lost. The check fails if a file system " +
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
-	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
-	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").InspectHere(kernelErrorsCommand),
-	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
-	Probes:  []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
+	Manual: "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
+	Remedy: checks.Fixf("Look for a failing disk in the kernel log.").InspectHere(kernelErrorsCommand),
+	Sources: []platform.Source{
+		platform.SourceExt4Docs,
+		cite.ManPage("md", 4),
+		cite.ManPage("e2fsck", 8),
+	},
+	Probes: []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
 	Limits: []string{
 		"A failed disk is not detected while the kernel can list the mount point from its cache.",
 		"Read-only bind mounts are taken from the mount table of process 1. The check misses one that exists only in " +
@@ -271,7 +282,7 @@ var freeSpaceCheck = &checks.Check{
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").InspectHere("df -h"),
 	Sources: []platform.Source{
-		platform.SourcePolicy.WithDetail("space_free"),
+		cite.Settings(spaceFreeSetting),
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol, zimbra_disk_threshold (100 MB)"),
 	},
 	Probes:  []checks.AnyProbe{filesystemProbe},
@@ -291,7 +302,7 @@ var freeInodesCheck = &checks.Check{
 	Why:      "Each message is stored as a file, so no mail can be delivered without free inodes, even if there is free space.",
 	Manual:   "df -i / /opt /var /var/log /boot /usr /tmp",
 	Remedy:   checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").InspectHere("df -i"),
-	Sources:  []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
+	Sources:  []platform.Source{cite.Settings(inodesFreeSetting)},
 	Probes:   []checks.AnyProbe{filesystemProbe},
 	Limits:   []string{filesystemsLimit, dataDirectoriesLimit},
 }
@@ -309,7 +320,7 @@ var diskSizeCheck = &checks.Check{
 	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").
 		InspectHere("lsblk"),
 	Sources: []platform.Source{
-		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),
+		cite.Settings(checks.SizingProfilesSetting, plannedUsersSetting, userQuotaSetting),
 		platform.SourceManualRequirements.WithDetail("the sizing example"),
 		sizing.SourceCommunity,
 		platform.SourceManualSingleServer.WithDetail("2024-2025"),

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
@@ -28,7 +29,9 @@ var tmpAccessCheck = &checks.Check{
 	Remedy: checks.Fixf("Restore the default permissions of /tmp.").
 		Do(managed.Edit(permissions.SetMode(permissions.SystemFile(tmpDir), "1777").Command(), "/tmp")).Repeatable(),
 	Sources: []platform.Source{
-		platform.SourceManPages.WithDetail("file-hierarchy(7), tmpfiles.d(5), tmpfs(5)"),
+		cite.ManPage("file-hierarchy", 7),
+		cite.ManPage("tmpfiles.d", 5),
+		cite.ManPage("tmpfs", 5),
 	},
 	Phases: []checks.Phase{checks.Preinstall, checks.Upgrade},
 	Probes: []checks.AnyProbe{tmpAccessProbe},

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/platform"
 )
@@ -21,7 +22,7 @@ var availableMemoryCheck = &checks.Check{
 		"Caches that the kernel can free count as available. Used swap space is only reported as a metric.",
 	Manual:  "free -h",
 	Remedy:  largestProcessesRemedy,
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_available")},
+	Sources: []platform.Source{cite.Settings(availableMemorySetting)},
 	Probes:  []checks.AnyProbe{memoryUseProbe},
 	Metrics: []*checks.Metric{availableMemoryMetric, usedSwapMetric},
 	Limits:  []string{containerLimit},

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -26,7 +27,7 @@ var kernelTablesCheck = &checks.Check{
 	Manual: "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max fs.file-nr\n" +
 		"sysctl kernel.pid_max kernel.threads-max net.ipv4.neigh.default.gc_thresh3 vm.max_map_count",
 	Remedy:  checks.Fixf("Find out what is filling the kernel table, or increase the table's size limit in /etc/sysctl.d."),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("kernel_table_used")},
+	Sources: []platform.Source{cite.Settings(kernelTableSetting)},
 	Probes:  []checks.AnyProbe{kernelTablesProbe},
 	Limits: []string{
 		"Without root, the memory maps of other users' Java processes are not counted, and a pass says so.",

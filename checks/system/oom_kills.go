@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/words/amount"
@@ -32,7 +33,7 @@ var oomKillsCheck = &checks.Check{
 	Manual: "grep oom_kill /proc/vmstat\njournalctl -k --since -24h | grep 'Killed process'",
 	Remedy: checks.Fixf("Give the node more memory, or reduce the memory use of its largest programs.").
 		InspectHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head"),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("oom_kill_age")},
+	Sources: []platform.Source{cite.Settings(oomKillAgeSetting)},
 	Probes:  []checks.AnyProbe{oomKillsProbe},
 	Limits: []string{
 		limits.Sentence("The check reads the newest %s matching entries of the journal.", maxJournalEntries),

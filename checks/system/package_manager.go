@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
@@ -30,7 +31,7 @@ var packageManagerCheck = &checks.Check{
 	Remedy: packages.FinishInstallationRemedy,
 	Sources: []platform.Source{
 		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
-		platform.SourceManPages.WithDetail("dpkg(1)"),
+		cite.ManPage("dpkg", 1),
 	},
 	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{packageManagerProbe},

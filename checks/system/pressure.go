@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -24,7 +25,7 @@ var pressureCheck = &checks.Check{
 	Manual: "grep full /proc/pressure/memory /proc/pressure/io",
 	Remedy: checks.Fixf("Find the programs that cause the load, or give the node more memory or faster disks.").
 		InspectHere("vmstat 1 5"),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_pressure, io_pressure")},
+	Sources: []platform.Source{cite.Settings(memoryPressureSetting, ioPressureSetting)},
 	Probes:  []checks.AnyProbe{pressureProbe},
 	Metrics: []*checks.Metric{memoryPressureMetric, ioPressureMetric, diskWaitMetric},
 	Limits: []string{

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/judge/sizing"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
@@ -56,7 +57,7 @@ var sizingDocumentationSources = []platform.Source{
 	sizing.SourceCommunity,
 	platform.SourceManualSingleServer.WithDetail("2024-2025"),
 	platform.SourceManualMultiServer.WithDetail("2023-11"),
-	platform.SourcePolicy.WithDetail("sizes are agreed with Zextras"),
+	cite.Settings(checks.SizingProfilesSetting), // The sizes of a larger platform are agreed with Zextras.
 }
 
 var (

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/permissions"
@@ -45,7 +46,7 @@ var sudoCheck = &checks.Check{
 	Remedy: checks.Fixf(`Use visudo to add the line "@includedir /etc/sudoers.d" at the end of sudo's rules.`),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("conf/sudoers.d/carbonio, carbonio-configd.service"),
-		platform.SourceManPages.WithDetail("sudoers(5)"),
+		cite.ManPage("sudoers", 5),
 	},
 	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{sudoProbe},

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -30,7 +31,7 @@ var umaskCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_patroni"),
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
-		platform.SourceManPages.WithDetail("pam_umask(8)"),
+		cite.ManPage("pam_umask", 8),
 	},
 	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{umaskProbe},

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -229,11 +230,16 @@ var packagesCheck = &checks.Check{
 		"# On RHEL:\ngrep -rE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d\ndnf versionlock list\n" +
 		"dnf check --duplicates\ndnf needs-restarting -r\n" +
 		"# On both:\nfind /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
-	Remedy:  checks.Fixf("Release any held packages, finish interrupted installations, and merge new configuration files."),
-	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8), dnf.conf(5)")},
-	Phases:  upgradePhaseList,
-	Probes:  []checks.AnyProbe{packagesProbe},
-	Limits:  []string{limits.HeldPackages, limits.DuplicatePackages},
+	Remedy: checks.Fixf("Release any held packages, finish interrupted installations, and merge new configuration files."),
+	Sources: []platform.Source{
+		platform.SourceManualUpgrade,
+		cite.ManPage("dpkg", 1),
+		cite.Page(cite.APTManual, "apt-mark.8.en.html", "apt-mark(8)"),
+		cite.DNFConf,
+	},
+	Phases: upgradePhaseList,
+	Probes: []checks.AnyProbe{packagesProbe},
+	Limits: []string{limits.HeldPackages, limits.DuplicatePackages},
 }
 
 var repositoriesCheck = &checks.Check{
@@ -292,6 +298,7 @@ var backupCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualUpgrade.WithDetail("make a backup"),
 		platform.SourceUpgradePlaybook.WithDetail("pre-upgrade-cmds.yml"),
+		cite.Settings(maxLDAPDumpAgeSetting),
 	},
 	Phases: upgradePhaseList,
 	Probes: []checks.AnyProbe{diskSpaceProbe},
@@ -308,7 +315,7 @@ var diskSpaceCheck = &checks.Check{
 	Remedy: checks.Fixf("Delete the cached packages, unless you downloaded them in advance for the upgrade. Then "+
 		"check how much space the journal uses.").
 		RunHere("%s\njournalctl --disk-usage", shell.PerOS(shell.Commandf("apt-get clean"), shell.Commandf("dnf clean packages"))),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
+	Sources: []platform.Source{cite.Settings(freeSpaceSetting)},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{diskSpaceProbe},
 }

@@ -124,7 +124,10 @@ func manLimitList(c *checks.Check) string {
 func manSourceList(c *checks.Check) string {
 	roff := ".Pp\nSources:\n.Bl -bullet -compact\n"
 	for _, s := range c.Sources {
-		roff += ".It\n" + roffProse(s.String()) + ".Lk " + s.Address + "\n"
+		roff += ".It\n" + roffProse(s.String())
+		if isExternalSource(s) {
+			roff += ".Lk " + s.Address + "\n"
+		}
 	}
 
 	return roff + ".El\n"

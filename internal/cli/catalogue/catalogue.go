@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -46,7 +47,10 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	dependencies := xslices.Map(check.Needs, func(dependency *checks.Check) string { return dependency.ID })
 	var sourceLines []string
 	for _, source := range check.Sources {
-		sourceLines = append(sourceLines, WrapText(source.String(), explanationWidth), "  "+addressForInstalledProgram(source))
+		sourceLines = append(sourceLines, WrapText(source.String(), explanationWidth))
+		if address := addressForInstalledProgram(source); address != "" {
+			sourceLines = append(sourceLines, "  "+address)
+		}
 	}
 
 	titleIndent := strings.Repeat(" ", len(check.ID)+2)
@@ -85,9 +89,13 @@ func formatList(items []string) string {
 	return strings.Join(paragraphs, "\n")
 }
 
-// addressForInstalledProgram returns where to read a source. A man page is found under any installation prefix.
+// addressForInstalledProgram returns where to read a source, or "" for a rule that the explanation itself states.
+// A man page is found under any installation prefix.
 func addressForInstalledProgram(source platform.Source) string {
-	if source.Address == platform.SourcePolicy.Address {
+	switch source.Address {
+	case platform.SourcePolicy.Address:
+		return ""
+	case cite.SettingsAddress:
 		return "man carbonio-check.yaml"
 	}
 	return source.Address
