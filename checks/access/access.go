@@ -152,15 +152,10 @@ var webmailCheck = &checks.Check{
 	ID:       checkid.AccessWebmail,
 	Title:    "Each proxy serves the login page and reaches a mailbox",
 	Headline: checks.Headline{Problem: "webmail requests fail", Repair: "webmail works again"},
-	Why: "Webmail works only if browsers can load its pages and the proxy can reach a mailstore. The check " +
-		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
-		"redirect. It then requests what those pages load first, such as the service catalog. There, a server error or a " +
-		"missing file warns, and webmail is broken if that service's unit or Consul shows a fault too. " +
-		"The check is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
-		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
-		"and a server error or a certificate from a staging CA warns. If access.clients runs too, and finds in the logs that " +
-		"only web logins or webmail's requests have failed, this check reports them. It then also warns if the mailbox has " +
-		"suspended an address from which several accounts have logged in.",
+	Why: "Webmail works only if browsers can load its pages and the proxy can reach a mailstore. The check requests the login " +
+		"page, the web client and a path of the mailbox from the proxy's own address. It then requests what those pages load " +
+		"first, such as the service catalog, and the login page by the public name. If access.clients runs too, this check also " +
+		"reports failed web logins and requests from the logs, and an address of several users that the mailbox has suspended.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + webpage.Login + "\n" +
 		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + webpage.Client + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
@@ -173,6 +168,12 @@ var webmailCheck = &checks.Check{
 	Components: []platform.Component{platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, startupProbe},
 	Limits: []string{
+		"The check follows no redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, " +
+			"and while the mailbox is starting.",
+		"A server error or a missing file among the pages' first requests is a warning. Webmail is broken only if that " +
+			"service's unit or Consul shows a fault too.",
+		"At the public name, an expired certificate fails, and a server error or a certificate from a staging CA warns.",
+		"If mail clients have failed too, access.clients reports the failures in the logs.",
 		"The check does not log in, loads no page's scripts, and tests only the public name of the global configuration.",
 		"The pages' first requests were read in the vendor's sources, and have never met a real server. Their content is not read.",
 		limits.Sentence("The proxy resolves the public name as any program does, so /etc/hosts comes before DNS. It tries "+
@@ -212,13 +213,9 @@ var clientsCheck = &checks.Check{
 	Title:    "IMAP and submission offer TLS and a login to mail clients",
 	Headline: checks.Headline{Problem: "mail clients cannot log in", Repair: "mail clients can log in again"},
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
-		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
-		"Postfix needs for submission. It looks for a successful login of the last hour in the logs, and the lack of one " +
-		"is no fault. For IMAP, submission, web logins, and webmail's requests and scripts, each apart, it counts what has failed since " +
-		"the last success, with the thresholds of mail.traffic. Server errors count. Refusals count only if three accounts " +
-		"fail from addresses where each has succeeded, and unknown errors only for accounts or clients that have succeeded. " +
-		"Refusals fail at five such accounts, if they are most of those that have logged in, or at 50. Errors between successes warn " +
-		"if they make up a fifth of the last 50 attempts. After a restart or a repair, a warning stays until a login succeeds.",
+		"respond. The check never logs in. It tests the ports, the route lookup that nginx needs for IMAP, and saslauthd, which " +
+		"Postfix needs for submission. It also counts the logins and webmail requests that have failed in the logs since the " +
+		"last success. An hour without any login is no fault.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
@@ -228,24 +225,29 @@ var clientsCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{offersProbe, routesProbe, saslauthdProbe, loginsProbe, startupProbe},
 	Limits: []string{
-		"Submission is tested only on ports 587 and 465, and not behind the PROXY protocol.",
+		limits.Sentence("Submission is tested only on ports 587 and 465, and not behind the PROXY protocol. At most %s route "+
+			"lookup handlers are queried.",
+			maxLookupHandlers),
 		"A response from saslauthd does not show that it reaches a mailbox. Only the default class of service is read.",
-		limits.Sentence("At most %s route lookup handlers are queried.", maxLookupHandlers),
+		"IMAP, submission, web logins and webmail's requests are counted apart. Server errors have the thresholds of " +
+			"mail.traffic, and also fail if they hit all accounts that have logged in before, unless those are fewer than three. " +
+			"After a restart or a repair, a warning stays until a login succeeds.",
+		limits.Sentence("Refused logins count only if three accounts fail from addresses where each has succeeded, as the "+
+			"logs of the same node show. They fail the check at %s such accounts, if they are most of those that have logged in, "+
+			"and always at %s.",
+			streak.MinRefused, streak.ManyRefused),
+		limits.Sentence("Old passwords and a stranger's guesses look like a fault. So refusals of fewer than %s accounts may "+
+			"leave the service \"not seen\", and wrong passwords from one shared address only warn. If no login has succeeded for "+
+			"%s, repeated refusals of %s accounts warn.",
+			logins.FewAccounts, streak.MaxSilence, streak.MinRefused),
+		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never "+
+			"count. A suspended address is reported for %s after the mailbox last turned it away.",
+			streak.MinClosedAccounts, suspensionTime),
+		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of test accounts do " +
+			"not count either.",
 		limits.Sentence("Failures count for %s. With their rotated files, the check reads the last %s of nginx.log, "+
 			"nginx.access.log and audit.log, or %s if refusals need earlier lines. It reads the mail log as mail.traffic does.",
 			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maxDeepLoginLogBytes)),
-		limits.Sentence("If no login has succeeded for %s, repeated refusals of %s accounts warn. They may be guesses on a server that nobody uses.",
-			streak.MaxSilence, streak.MinRefused),
-		limits.Sentence("Refusals of fewer than %s accounts may be old passwords. Unless they fail the check, or no other account has "+
-			"logged in, they leave the service \"not seen\".", logins.FewAccounts),
-		limits.Sentence("A suspended address is reported for %s after the mailbox last turned it away.", suspensionTime),
-		"Only the logs of the same node show that a client has succeeded, or that an account is locked.",
-		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never count.",
-			streak.MinClosedAccounts),
-		"Wrong passwords for three users from the one address that they share may be a stranger's guesses. They only warn, " +
-			"and do not count beside many unknown names, or while users at that address log in with another protocol.",
-		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of test " +
-			"accounts do not count either.",
 	},
 }
 
@@ -276,12 +278,9 @@ var roundTripCheck = &checks.Check{
 	Title:    "A test account logs in, sends mail and receives it",
 	Headline: checks.Headline{Problem: "the test mail round trip failed", Repair: "the test mail round trip works again"},
 	Why: "What fails for the test account most likely fails for the users too. This shows a fault on a quiet server, and one " +
-		"that no other check knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
-		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +
-		"25, waits for them, and removes them. A failed step fails, and so do the loss of all messages and a filter's error for all of them. " +
-		"Late mail warns, and so does an account whose first login is refused. Single sign-on, a second factor, " +
-		"a protocol that is switched off and a refusal by policy on port 25 are skipped. " +
-		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing. See docs/reference/test-account.md.",
+		"that no other check knows. The check logs in to webmail, IMAP and submission. It sends the account a message from " +
+		"webmail, one through submission and one to port 25, waits for them, and removes them. It runs if the setting mailbox " +
+		"has round_trip, which the command test-account sets up. See docs/reference/test-account.md.",
 	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
 		"printf 'Subject: test\\n\\ntest\\n' | curl --ssl-reqd --url smtp://PUBLIC_NAME:587 --user ACCOUNT " +
 		"--mail-from ACCOUNT --mail-rcpt ACCOUNT --upload-file -",
@@ -291,6 +290,10 @@ var roundTripCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
 	Wants:   testaccount.Setting,
 	Limits: []string{
+		"The check fails if a step fails, or if all messages are lost or meet a filter's error. Late mail is a warning, and so " +
+			"is an account whose first login is refused.",
+		"Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port 25 are skipped.",
+		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing.",
 		"It proves neither mail from or to the Internet, nor logins through an outside directory or a load balancer. " +
 			"The node is in mynetworks, so it passes the restrictions that follow permit_mynetworks untested.",
 		limits.Sentence("It waits %s for the messages, and searches the newest %s in each of %s folders.",

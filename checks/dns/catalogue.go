@@ -104,11 +104,10 @@ var forwardLookupCheck = &checks.Check{
 	ID:       "dns.forward",
 	Title:    "Every resolver returns the correct address for every node",
 	Headline: checks.Headline{Problem: "DNS does not lead to the node", Repair: "DNS leads to the node again"},
-	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
-		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others. " +
-		"A single server or an installed node behind NAT may have its public address in DNS. For an installed mailstore, the check then looks the name up " +
-		"as Postfix does (lmtp_host_lookup), and fails if the mailstore does not respond at that address. " +
-		"That test runs on an MTA and needs root or zextras. Without it, the result is a warning on a platform of several nodes.",
+	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing or wrong. " +
+		"A name that is only in /etc/hosts works for some programs and fails for others. A single server or an installed node " +
+		"behind NAT may have its public address in DNS. An installed mailstore must then respond at the address that Postfix " +
+		"finds.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
 	Remedy: checks.Fixf("Add an A record for the node on the DNS server."),
 	Sources: []platform.Source{
@@ -119,6 +118,8 @@ var forwardLookupCheck = &checks.Check{
 	},
 	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe, ownIPv6Probe}),
 	Limits: []string{
+		"The test of a mailstore behind NAT looks its name up as Postfix does (lmtp_host_lookup). It runs on an MTA and needs " +
+			"root or zextras. Without it, the result is a warning on a platform of several nodes.",
 		"Each node checks the AAAA records of its own hostname only. An address that is neither on its interfaces nor in " +
 			"public_address or mail_addresses causes a warning. Whether IPv6 reaches the node is not tested.",
 		"Behind NAT, a single server's A record is taken for its public address, so a record that points to another " +

@@ -335,6 +335,9 @@ func (j trafficJudge) gracePeriod() time.Duration {
 
 // findRestart returns the time of a restart that may have ended the fault, if no attempt has failed since.
 // The failures of a server that was still starting do not count. One that has accepted mail since has finished starting.
+//
+// Besides a later success, the signs of a repair are a reload of Postfix, a restart of a unit on the MTA, a rebuilt table,
+// chown on the store, a release from hold, and the check's own test. Any other repair shows only at Postfix's next attempt.
 func (j trafficJudge) findRestart(failures failureStreak) (at time.Time, found bool) {
 	wasStarting := failures.MayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod() &&
 		!failures.LastSuccess.After(failures.Restarted)

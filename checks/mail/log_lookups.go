@@ -61,6 +61,7 @@ func isActiveDomain(ctx context.Context, host checks.Host, name string) bool {
 }
 
 // minUsualSizeLimit is lower than any limit that is meant. A limit below it was typed in kilobytes or megabytes.
+// Only under such a limit does a message that is too big count as a failure.
 const minUsualSizeLimit = 1_000_000
 
 func hasTinySizeLimit(ctx context.Context, host checks.Host) bool {

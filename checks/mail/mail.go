@@ -24,7 +24,6 @@ import (
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
-	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/remedy/apply"
@@ -330,16 +329,10 @@ var trafficCheck = &checks.Check{
 	ID:       "mail.traffic",
 	Title:    "The mail log shows that mail is accepted and delivered",
 	Headline: checks.Headline{Problem: "mail deliveries are failing", Repair: "mail is delivered again"},
-	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. " +
-		"The check reads this host's Postfix log, and counts the messages that have failed " +
-		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
-		"strangers and unknown recipients, and discarding spam. Three messages warn, unless all are refusals of one sender or recipient. " +
-		"Errors fail at ten attempts for three people, at five lost messages of three users, or if three providers cannot be reached. " +
-		"Refusals fail at five senders whose mail was delivered before, if they are most of those, or at 50. " +
-		"They also fail at 20 messages of two users to three providers, or at ten if the bounces object to this server. " +
-		"Three messages fail if a milter, a filter or a transport has failed them, or if Postfix names a setting that stops all mail. " +
-		"It also warns if failures come between successes, and make up a fifth of the last 50 messages. " +
-		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
+	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. The check counts the " +
+		"messages that have failed since the last success, whatever the reason. It leaves out what a healthy server does all " +
+		"day, such as refusing strangers and unknown recipients, and discarding spam. A few failures are a warning, and those " +
+		"that affect many users fail the check. It is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		InspectHere("grep -E 'reject:|status=bounced' %s | tail", programs.MailLog),
@@ -352,38 +345,35 @@ var trafficCheck = &checks.Check{
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{trafficProbe, logWriterProbe},
 	Limits: []string{
+		limits.Sentence("The check warns at %s failed messages, unless all are refusals of one sender or recipient. It also "+
+			"warns if a fifth of the last %s messages have failed between successes.",
+			streak.RepeatedFailures.Default, streak.ShareWindow),
+		limits.Sentence("Errors fail the check at %s attempts for %s people, at %s lost messages of %s users, or if %s "+
+			"providers cannot be reached. If a milter, a filter, a transport or a setting of Postfix stops the mail, %s messages "+
+			"are enough.",
+			streak.FailedAttempts.Default, streak.FailedPeople.Default, streak.MinLostMessages, streak.FailedPeople.Default,
+			failedProvidersSetting.Default, streak.RepeatedFailures.Default),
+		limits.Sentence("Postfix's refusals fail the check at %s senders whose mail was delivered before, if they are most of "+
+			"such senders, and always at %s.",
+			streak.MinRefused, streak.ManyRefused),
+		limits.Sentence("The refusals of %s providers fail the check at %s messages of %s users, or at %s messages if the "+
+			"bounces object to this server.",
+			failedProvidersSetting.Default, streak.LongRun, postfixlog.MinUserWitnesses, postfixlog.MinBlockedMessages),
+		limits.Sentence("Refused or discarded mail may be spam, so it counts only if it includes the mail of your users or of "+
+			"earlier senders. After %s without any mail from outside, many refusals for existing users warn too.",
+			streak.MaxSilence),
+		limits.Sentence("Errors for only one mailbox are a warning. Full or locked mailboxes count only if there are %s.",
+			streak.MinClosedAccounts),
+		limits.Sentence("Failures count for %s. They are only a warning if the last one is more than %s old, or if a restart "+
+			"has followed. After a repair such as freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" "+
+			"starts an attempt.",
+			streak.Window, streak.MaxOutageAge),
+		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its last "+
+			"delivery is %s old, and is then \"not seen\".",
+			trafficWindow),
 		mailLogLimit,
-		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
-			"At most %s failing next hops and %s providers are reported.",
-			streak.Window, streak.MaxOutageAge, postfixlog.MaxReportedStreaks, postfixlog.MaxListedProviders),
 		stoppedLogLimit,
-		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
-			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
-			"their recipients are looked up.", postfixlog.MinWitnesses, postfixlog.MinUserWitnesses, maxQueriedRecipients),
-		limits.Sentence("If no mail from outside has got through for %s, many refusals for existing users warn. They may be the spam "+
-			"of a server that nobody uses. A rule about senders or headers counts only from %s senders on.", streak.MaxSilence, streak.MinRefused),
-		limits.Sentence("Errors for only one mailbox are a warning. A fault that hits only some attempts can fail, if its first ones come "+
-			"in a row. Only the last %s failures of each kind are counted.", streak.KeptFailures),
-		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full or locked "+
-			"mailboxes only if there are %s.", minUsualSizeLimit, streak.MinClosedAccounts),
-		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
-			"table, chown on the store, a release from hold, or the check's own test. After any other repair, such as " +
-			"freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" starts an attempt.",
-		"A refused connection to a mailstore on another node is a warning until policy.mail_restart_grace has passed, whether it is set or not.",
-		limits.Sentence("Providers are told apart by the domains of their MX hosts. Mail that is forwarded from outside "+
-			"does not count. Neither does a reply 450 or 451 in a message's first %s, unless it blames the sender.",
-			postfixlog.MaxGreylistingDelay),
-		limits.Sentence("Discarded mail from outside counts only if the users' own mail is discarded too, or that of %s earlier "+
-			"senders. Spam counts only from senders to whom a user has written. Otherwise it looks like a spam wave.", postfixlog.MinWitnesses),
-		"A gateway in mynetworks counts as outside only for senders in other organizations' domains.",
-		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its "+
-			"last delivery is %s old, and is then \"not seen\".", trafficWindow),
-		"Lines with another hostname count as this node's if they have the process ID of the running queue manager. " +
-			"They also count if that name ends before the current one starts, and the node does not listen for syslog.",
-		limits.Sentence("The log's last %s decides about the hostname and the time zone. If the times have no zone and seem to be in the "+
-			"future, the result is unknown.", amount.BinarySize(logtail.EndBytes)),
-		"With info_log_address_format = internal, which is not Postfix's default, a recipient address can imitate the " +
-			"fields of a log line.",
+		"If the log's times have no zone and seem to be in the future, the result is unknown.",
 	},
 }
 
@@ -391,12 +381,10 @@ var sendersCheck = &checks.Check{
 	ID:       checkid.MailSenders,
 	Title:    "No account has written to unusually many outside recipients",
 	Headline: checks.Headline{Problem: "an account sends mass mail", Repair: "the mass mailing has stopped"},
-	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +
-		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
-		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +
-		"A client that does not log in, such as an infected PC in mynetworks, counts for its IP address, " +
-		"but only with senders in domains that are not hosted here. " +
-		"The mail may be a newsletter. In that case, add a waiver with the account or the IP address as its target.",
+	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. The check counts the different " +
+		"outside recipients of each account in the mail log, for any hour of the last day. A client that does not log in, such " +
+		"as an infected PC in mynetworks, counts by its IP address. If the mail is a newsletter, add a waiver with the account " +
+		"or the IP address as its target.",
 	Manual: "grep -o 'sasl_username=[^,]*' " + programs.MailLog + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
 	Remedy: checks.Fixf("Find out whether the account's owner meant to send this mail. If not, lock the account and change its password.").
 		InspectHere("grep sasl_username= %s | tail", programs.MailLog),
@@ -407,10 +395,11 @@ var sendersCheck = &checks.Check{
 	Limits: []string{
 		limits.Sentence("The check reads the last %s of the mail log with its rotated files, but at most %s. If that shortens "+
 			"the period, a pass and a note say so.", postfixlog.Day, amount.BinarySize(postfixlog.MaxDayBytes)),
-		"A recipient counts once Postfix has tried to pass the message on, so mail on hold does not. A distribution list " +
-			"is a local recipient, whoever its members are. Each alias that logs in or sends through webmail counts by itself.",
-		"Mail from local programs is not counted. Nor is the mail of a client without a login if its sender is empty, as in a bounce, " +
-			"or in a hosted domain. Nodes, mailstores and filters are not such clients.",
+		"A mail client counts for its login, and webmail for its sender, so each alias counts by itself.",
+		"Deferred and bounced mail counts, but mail on hold does not. A distribution list is a local recipient, whoever its " +
+			"members are.",
+		"Mail from local programs is not counted. A client without a login counts only with senders in domains that are not " +
+			"hosted here, so not with bounces. Nodes, mailstores and filters are not such clients.",
 		"All machines behind a router or a gateway count as one client. If another mail server sends its own domains' mail " +
 			"through this one without a login, it counts as a client too.",
 		"If LDAP cannot be read, the hosted domains are those for which the log shows a mailstore. If it shows none, " +
@@ -448,14 +437,11 @@ var queueCheck = &checks.Check{
 	ID:       checkid.MailQueue,
 	Title:    "No mail is stuck in the MTA queue",
 	Headline: checks.Headline{Problem: "mail is stuck in the queue", Repair: "mail is no longer stuck"},
-	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. " +
-		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
-		"The check fails if a mailstore, a filter or the relay host has accepted none of its waiting mail for an hour. It also fails " +
-		"if Postfix has not passed mail for your domains to a mailstore for an hour. Other failures are that " +
-		"no mail can be sent to the Internet, and that Postfix cannot use its queue directories. " +
-		"The check warns if a provider throttles mail, if messages are on hold, or if one sender fills the queue. " +
-		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting. " +
-		"If the mail log lacks the failures, this check does so, with the same thresholds.",
+	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. Postfix retries for " +
+		"five days before it returns a message, and never retries held or corrupt messages. The check fails if mail has waited " +
+		"an hour for a mailstore, a filter or the relay host, and none of it has been accepted. It also fails if no mail can be " +
+		"sent to the Internet, or if Postfix cannot use its queue directories. It warns if a provider throttles mail, if " +
+		"messages are on hold, or if one sender fills the queue.",
 	Manual: "su - zextras -c '" + postqueue.Path + " -p' | tail -n 50\nls " + (spoolDir + "/corrupt"),
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
 		InspectHere("%s | tail -n 50", fix.AsZextras(postqueue.Path+" -p")),
@@ -470,18 +456,17 @@ var queueCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{queueProbe},
 	Metrics:    []*checks.Metric{deferredMessagesMetric},
 	Limits: []string{
-		limits.Sentence("The listing of the queue is stopped shortly before the check's time limit of %s, so a huge "+
-			"queue is counted only in part. Corrupt messages are counted up to %s.",
+		"Full or locked mailboxes are not counted as stalled delivery.",
+		"A failing mailstore, filter or relay host shows in mail.traffic without waiting. If the mail log lacks the failures, " +
+			"this check does so, with the same thresholds. Without any mail log, such mail is a warning until policy.mail_stalled " +
+			"has passed.",
+		limits.Sentence("A huge queue is counted only in part, because its listing is stopped shortly before the time limit of "+
+			"%s. Corrupt messages are counted up to %s.",
 			queueProbe.Timeout, maxCorruptMessages),
-		limits.Sentence("The counts for each sender and reason are exact up to %s different ones, and those for each "+
-			"next hop up to %s. Beyond that they are lower bounds.", maxCountedTexts, maxCountedGroups),
-		limits.Sentence("Of a message with more than %s of recipients and reasons, only the first recipients are "+
-			"examined.", amount.BinarySize(postqueue.MaxLineBytes)),
-		limits.Sentence("For mail that Postfix defers without contacting a server, only the %s most frequent recipient "+
-			"domains are compared with your own domains.", postfixlog.MaxQueriedDomains),
-		mailLogLimit,
-		"Without a mail log, mail that waits for a mailstore, filter or relay host is a warning until " +
-			"policy.mail_stalled has passed.",
+		limits.Sentence("If Postfix defers mail without contacting a server, only the %s most frequent recipient domains are "+
+			"compared with your own.",
+			postfixlog.MaxQueriedDomains),
+		"The check reads the mail log as mail.traffic does.",
 	},
 }
 
@@ -489,12 +474,9 @@ var ldapLookupsCheck = &checks.Check{
 	ID:       checkid.MailLookups,
 	Title:    "Postfix can query LDAP",
 	Headline: checks.Headline{Problem: "Postfix's LDAP lookups fail", Repair: "Postfix's LDAP lookups work again"},
-	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
-		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
-		"after a few days. The check queries each LDAP table as Postfix's own user. The domain, mailbox and transport " +
-		"tables must return a system account and its domain, which the check confirms with another LDAP login. " +
-		"So must the table of the senders' owners, if a restriction uses it. " +
-		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
+	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. Postfix keeps running and " +
+		"its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up after a few days. The check " +
+		"queries each LDAP table as Postfix's own user, and looks for a system account and its domain.",
 	Manual: fix.AsUser(defaultMailOwner, "%s -q example.com %s", postmapPath, domainLookupTable).String() +
 		"     # with your domain; prints the domain",
 	Remedy: checks.Fixf("Find out whether the password, the certificate or the network keeps Postfix from querying LDAP.").
@@ -508,6 +490,9 @@ var ldapLookupsCheck = &checks.Check{
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{ldapLookupProbe},
 	Limits: []string{
+		"Only the domain, mailbox and transport tables must find that account, and the table of the senders' owners if a " +
+			"restriction uses it. The check confirms with another LDAP login that the account exists.",
+		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
 		"Even as root, the check queries as zextras if another user could replace postmap. Without root, the result " +
 			"is unknown for a table that Postfix seems unable to read.",
 		"If LDAP has no enabled system account, only one domain is looked up. If no local domain has mail enabled, " +
@@ -617,13 +602,10 @@ var openRelayCheck = &checks.Check{
 	ID:       checkid.MailRelay,
 	Title:    "No MTA is an open relay",
 	Headline: checks.Headline{Problem: "Postfix's relay rules are unsafe", Repair: "Postfix's relay rules are safe now"},
-	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
-		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
-		"An invalid entry in mynetworks makes Postfix defer all mail from outside. " +
-		"If mail.mailstore runs too, the check fails if mynetworks lacks the address from which webmail sends. " +
-		"It warns if mynetworks lacks the MTA's own address, or has a public range with room for more than the nodes. " +
-		"Single addresses and IPv6 networks up to /64 are only listed. It also warns if the default gateway is in mynetworks " +
-		"and the mail log shows that mail from outside arrives from that address.",
+	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. Spammers find " +
+		"an open relay within hours, and other servers then block the platform's addresses. An invalid entry in mynetworks " +
+		"makes Postfix defer all mail from outside. The check also warns if mynetworks lacks the MTA's own address, has a " +
+		"public range with room for more than the nodes, or has a default gateway through which mail from outside arrives.",
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks are allowed to relay mail.").
@@ -637,9 +619,11 @@ var openRelayCheck = &checks.Check{
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{mynetworksProbe, openRelayProbe},
 	Limits: []string{
+		"The check fails if mynetworks lacks the address from which webmail sends, but only if mail.mailstore runs too.",
 		"Files and tables in mynetworks are not read.",
-		limits.Sentence("An IPv6 network of /%s or smaller is taken for one site, although some providers share one "+
-			"between customers.", ipv6SiteBits),
+		limits.Sentence("Single public addresses in mynetworks are only listed. So is an IPv6 network of /%s or smaller, "+
+			"although some providers share one between customers.",
+			ipv6SiteBits),
 		"The check cannot know whether a public range is all yours. If it is, waive the warning.",
 	},
 }

@@ -99,9 +99,8 @@ var portCheck = &checks.Check{
 			"names both.",
 		"Before the installation, a silent UDP port is usually skipped, because Linux limits the rate of \"port " +
 			"unreachable\" errors. Use \"fleet --listen\" to test UDP ports.",
-		"Another node's optional exporters are known only if it ran the checks too, with carbonio-check 0.5.0 or " +
-			"later. Otherwise a refused port 9256 or 9810 is skipped even if its exporter is installed, and a dropped one " +
-			"fails even if it is not.",
+		"Another node's optional exporters are known only if it ran the checks too. Otherwise a refused port 9256 or 9810 is " +
+			"skipped even if its exporter is installed, and a dropped one fails even if it is not.",
 		"Only default ports are tested. One that LDAP has moved is skipped, and fails if no node of the run can read LDAP directly.",
 		"While the roles are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
 			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. It does so " +

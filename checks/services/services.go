@@ -172,13 +172,10 @@ var unitsCheck = &checks.Check{
 	ID:       checks.ServicesUnitsID,
 	Title:    "All required services are running and stable",
 	Headline: checks.Headline{Problem: "Carbonio services are failing", Repair: "the services run again"},
-	Why: "While a service is down, the features that need it fail. A " +
-		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
-		"fails once its start has repeated the same error for a minute. MariaDB is starting for as long as it recovers from a crash. A " +
-		"service that has stayed up clearly longer than between its failures, or that works in its cluster again, gets a warning for ten minutes. A " +
-		"service that crashed and that systemd restarted gets a warning for 26 hours, which a scheduled run sends once. A " +
-		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
-		"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
+	Why: "While a service is down, the features that need it fail. A service that is still starting does not fail the check, " +
+		"because the mailbox takes minutes to start. It fails once its start has repeated the same error for a minute. A " +
+		"service that has recovered from repeated failures gets a warning for ten minutes. One that crashed and that systemd " +
+		"restarted gets a warning for 26 hours, which a scheduled run sends once.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
 		InspectHere(listUnitsCommand),
@@ -190,9 +187,12 @@ var unitsCheck = &checks.Check{
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, crashesProbe, storedErrorsProbe},
 	Limits: []string{
-		limits.Sentence("A service that kept restarting counts as running again once it has been up for twice the "+
-			"longest of its last %s runs, plus %s. Without the journal, it keeps failing for %s.",
-			runstate.LoopThreshold, runstate.Margin, runstate.SteadyUptime),
+		"A unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
+			"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
+		limits.Sentence("A service that kept restarting has recovered once it has stayed up clearly longer than between its "+
+			"failures, or works in its cluster again. Without the journal, it keeps failing for %s.",
+			runstate.SteadyUptime),
+		"MariaDB counts as starting for as long as it recovers from a crash.",
 		limits.Sentence("A unit that is retried while a service that it needs is starting counts as starting too, for at most %s "+
 			"from its first attempt. Only services on the same node count. Without root, only their first minute does.", runstate.MaxWait),
 		limits.Sentence("Error lines are read for at most %s units. Without them, as with --pseudonymise or without "+

@@ -29,6 +29,8 @@ type nameSpan struct {
 }
 
 // findOwnNames returns the host names, without their domains, under which this host's Postfix appears in the log.
+// Another name counts if its lines have the process ID of the running queue manager. It also counts if it ends before
+// the current name starts, and this host does not listen for syslog.
 func findOwnNames(ctx context.Context, host checks.Host, log *logtail.Log) ([]string, error) {
 	hostname, err := host.Machine.Hostname()
 	if err != nil {

@@ -18,6 +18,7 @@ const Path = "/opt/zextras/common/sbin/postqueue"
 
 const (
 	// MaxLineBytes limits the line of one message. It holds about 10,000 recipients with their reasons.
+	// Of a longer line, only the first recipients are examined.
 	MaxLineBytes  = 4 << 20
 	maxQueueNames = 10
 )

@@ -62,6 +62,7 @@ const (
 	// gracePeriod is how long an active unit may take to listen and to pass its checks, which Consul runs every five seconds.
 	gracePeriod = time.Minute
 	// Margin allows for the journal's whole seconds, and for a failure that takes longer on a busy machine.
+	// A unit that kept restarting runs again once it has been up for twice the longest of its last [LoopThreshold] runs, plus Margin.
 	Margin = 3 * time.Second
 )
 

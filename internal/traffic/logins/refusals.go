@@ -98,6 +98,7 @@ func (t *Tally) isGuessing(refusals []*Attempt) bool {
 }
 
 // FewAccounts is the number of refused accounts below which their own passwords are the likely cause.
+// Unless such refusals fail the check, or no other account has logged in, they leave the service "not seen".
 const FewAccounts = 10
 
 // findOldPasswords returns the accounts that were already refused while others logged in, and have not succeeded since, if they are few.

@@ -44,7 +44,8 @@ func isQueueID(word string) bool {
 
 // cutAddressField returns the address in a field such as `to=<"a>b"@example.com>` at the start of the text, and the
 // text after it. Postfix quotes a local part that has special characters, and escapes the quotes and backslashes in it
-// (info_log_address_format in postconf(5)).
+// (info_log_address_format in postconf(5)). With the value "internal", which is not the default, it does not, so a
+// recipient's address can imitate the fields of a line.
 func cutAddressField(text, name string) (address, rest string, ok bool) {
 	value, ok := strings.CutPrefix(text, name+"=<")
 	if !ok {
