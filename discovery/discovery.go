@@ -142,7 +142,7 @@ func (d *discoverer) addMembers(
 
 	names := d.nodes.add(ctx, source, component, members)
 	if slices.Contains(names, "") {
-		d.recordGap(source, "it lists an invalid host name")
+		d.recordGap(source, "it lists an invalid hostname")
 	}
 	return names
 }

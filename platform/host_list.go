@@ -72,7 +72,7 @@ func explainInvalidListItem(item, name string) error {
 	if _, err := netip.ParseAddr(name); err == nil || isValidDNSLabel(name) {
 		advice += "; if a node's name does not resolve yet, give its address in /etc/hosts or ~/.ssh/config"
 	}
-	return fmt.Errorf("%q is not a full host name; %s", item, advice)
+	return fmt.Errorf("%q is not a full hostname; %s", item, advice)
 }
 
 // asHostList returns the topology of an inventory that is only a list of names. Its nodes have no components, except that

@@ -27,11 +27,11 @@ func TestHostList(t *testing.T) {
 func TestWrongHostLists(t *testing.T) {
 	for source, want := range map[string]string{
 		",":                      "names no host",
-		"core,mbox":              `"core" is not a full host name`,
+		"core,mbox":              `"core" is not a full hostname`,
 		"10.0.0.1,":              "give its address in /etc/hosts",
 		"root@a.example.com,":    "-- --user NAME",
 		"mbox[1:2].example.com,": "each node's full name",
-		"-oProxy.example.com,":   "not a full host name",
+		"-oProxy.example.com,":   "not a full hostname",
 		"a.example.com:99999,":   "expected a port",
 		"a.example.com":          `one node: "-i a.example.com,"`,
 		"a.test b.test":          "commas and no spaces",

@@ -30,11 +30,11 @@ var (
 // expands to. The port is empty if the pattern has none.
 func parseHostPattern(pattern string) (names []string, port string, err error) {
 	if len(pattern) > maxHostPatternBytes {
-		return nil, "", fmt.Errorf("expected a host name, found a word of %d bytes", len(pattern))
+		return nil, "", fmt.Errorf("expected a hostname, found a word of %d bytes", len(pattern))
 	}
 	if key, _, isAssignment := strings.Cut(pattern, "="); isAssignment {
 		return nil, "", fmt.Errorf(
-			"expected a host name, found a variable (%q): group variables belong in a [group:vars] section",
+			"expected a hostname, found a variable (%q): group variables belong in a [group:vars] section",
 			key,
 		)
 	}
@@ -183,7 +183,7 @@ func parseRangeNumber(s string) (int, bool) {
 // misinterpret the name. The function is deliberately lenient, because the inventory checks report poor names later.
 func validateHostName(name string) error {
 	if strings.HasPrefix(name, "-") {
-		return fmt.Errorf("expected a host name, found %q: ssh would treat it as an option", name)
+		return fmt.Errorf("expected a hostname, found %q: ssh would treat it as an option", name)
 	}
 	if _, err := netip.ParseAddr(name); err == nil && !strings.Contains(name, "%") {
 		return nil
@@ -191,15 +191,15 @@ func validateHostName(name string) error {
 
 	for _, r := range name {
 		if r == ':' {
-			return fmt.Errorf("expected a host name, or host:port, found %q", name)
+			return fmt.Errorf("expected a hostname, or host:port, found %q", name)
 		}
 		if !strings.ContainsRune(".-_", r) && !unicode.In(r, unicode.L, unicode.Nd, unicode.M) {
-			return fmt.Errorf("expected a host name, found %q: a name cannot contain %q", name, r)
+			return fmt.Errorf("expected a hostname, found %q: a name cannot contain %q", name, r)
 		}
 	}
 
 	if hasOnlyCharsFrom(name, ".-_") {
-		return fmt.Errorf("expected a host name, found %q", name)
+		return fmt.Errorf("expected a hostname, found %q", name)
 	}
 	return nil
 }

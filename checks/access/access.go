@@ -187,7 +187,7 @@ var webmailCheck = &checks.Check{
 
 var directoryCheck = &checks.Check{
 	ID:       "access.directory",
-	Title:    "Each mailstore reaches the outside directories that verify passwords",
+	Title:    "Each mailstore reaches the external directories that verify passwords",
 	Headline: checks.Headline{Problem: "a login server is unreachable", Repair: "outside login servers respond again"},
 	Why: "The users of a domain cannot log in while its Active Directory or external LDAP server is unreachable. The " +
 		"fallback to local passwords does not help, because such users rarely have one. The check connects once to each " +
@@ -294,7 +294,7 @@ var roundTripCheck = &checks.Check{
 			"is an account whose first login is refused.",
 		"Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port 25 are skipped.",
 		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing.",
-		"It proves neither mail from or to the Internet, nor logins through an outside directory or a load balancer. " +
+		"It proves neither mail from or to the Internet, nor logins through an external directory or a load balancer. " +
 			"The node is in mynetworks, so it passes the restrictions that follow permit_mynetworks untested.",
 		limits.Sentence("It waits %s for the messages, and searches the newest %s in each of %s folders.",
 			amount.Period(roundtrip.MaxTransitTime), roundtrip.MaxListedMessages, roundtrip.MaxFolders),

@@ -219,7 +219,7 @@ func (j tripJudge) describeLimits(way roundtrip.Way) string {
 		limits += "; the users of " + english.ListUpTo(j.untestedMailstores, maxListed) + " were not tested"
 	}
 	if j.HasOutsideDirectory {
-		limits += "; logins through the outside directory were not tested"
+		limits += "; logins through the external directory were not tested"
 	}
 	return limits
 }

@@ -60,12 +60,12 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 		"the users of %s cannot log in because their external directory is unreachable", domains)
 	finding = headline.Mark(finding, "logins by outside directory fail", "outside directory logins work again")
 	for _, service := range []userservice.Service{userservice.Webmail, userservice.MailClients} {
-		effect := service.Degraded("the outside directory of some users is unreachable")
+		effect := service.Degraded("the external directory of some users is unreachable")
 		switch {
 		case len(down) < len(directory.Servers):
-			effect = service.Degraded("a server of the outside directory is unreachable")
+			effect = service.Degraded("a server of the external directory is unreachable")
 		case directory.IsDefault:
-			effect = service.Broken("the outside directory that verifies passwords is unreachable")
+			effect = service.Broken("the external directory that verifies passwords is unreachable")
 		}
 		finding = finding.Shows(effect.Through(platform.ComponentMailstore, node))
 	}

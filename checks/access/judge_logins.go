@@ -478,7 +478,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, cleartextRefusal):
 		return allowCleartextRemedy(j.scope)
 	case strings.Contains(reason, "external LDAP"):
-		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
+		return checks.Fixf("Check the external directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))
 	case s.ArePasswords && s.Protocol != logins.Submission && !j.isIMAPOffByDefault():
 		return checks.Fixf("Log in with a password that you know. If it is refused, find what has changed the passwords, such as a "+

@@ -117,7 +117,7 @@ func (r webResponse) describeBarrier(page string) checks.Text {
 	case r.IsRestricted:
 		return checks.Textf("a rule of nginx restricts %s", page)
 	case r.Status == http.StatusBadRequest:
-		return checks.Textf("nginx returns HTTP 400, and may require a client certificate or another host name")
+		return checks.Textf("nginx returns HTTP 400, and may require a client certificate or another hostname")
 	case r.Status == http.StatusUnauthorized:
 		return checks.Textf("%s is behind another login", page)
 	case r.Status >= http.StatusMultipleChoices && r.Status < http.StatusBadRequest:

@@ -155,7 +155,7 @@ func TestRoundTripSituations(t *testing.T) {
 			change: func(l *tripLab) {
 				l.ldap.Domains["example.org"] = ldapValues{provisioning.AuthMech: {"ad"}, provisioning.AuthLdapURL: {"ldap://ad.example.org"}}
 			},
-			webmail: worksHere, clients: worksHere, says: "logins through the outside directory were not tested",
+			webmail: worksHere, clients: worksHere, says: "logins through the external directory were not tested",
 		},
 		"port 25 has a policy": {
 			change: func(l *tripLab) {

@@ -209,7 +209,7 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 
 	// The host and user must be shell-safe, because ssh substitutes them into commands in its own configuration.
 	if !shell.IsPlain(params.Host, params.User) {
-		return loginOutcome{}, fmt.Errorf("%q is not a valid user and host name", params.User+"@"+params.Host)
+		return loginOutcome{}, fmt.Errorf("%q is not a valid user and hostname", params.User+"@"+params.Host)
 	}
 
 	for attempt := 1; ; attempt++ {

@@ -96,6 +96,6 @@ func authenticateRemedy(node string, servers []ldapServer) checks.Remedy {
 
 func deployCertificateRemedy(servers string) checks.Remedy {
 	return checks.Fixf("Use zmcertmgr to deploy the same certificate on this node and on %s, or give LDAP a valid "+
-		"certificate that includes its host name. Until then, run carbonio-check as root on the LDAP server itself, "+
+		"certificate that includes its hostname. Until then, run carbonio-check as root on the LDAP server itself, "+
 		"where it needs no certificate.", servers)
 }

@@ -144,7 +144,7 @@ func (d directoryState) reportCertificateDates(node string, clients []tlsClient)
 
 func (d directoryState) reportWrongName(node string, client tlsClient) checks.Finding {
 	return reachableCheck.Fail(d, node,
-		"the LDAP certificate on %s does not match the host name, and %s requires TLS", node, client.description).
+		"the LDAP certificate on %s does not match the hostname, and %s requires TLS", node, client.description).
 		Want("%s", node).
 		CausedBy(presentedCertificateRef(node)).
 		WithRemedy(checks.Fixf("Get a certificate that also includes the name %s. Deploy it on that server with zmcertmgr, and "+

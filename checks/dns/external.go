@@ -117,7 +117,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 		responds = responds.CausedBy(checks.ExternalNamesRef(v.Vantage))
 	case consequence != "" && !xslices.All(first.Failures, isDeliberateDenial):
 		// A message that has left before the fault says nothing about the next one.
-		doubt := userservice.OutgoingMail.MayBeAffectedBy("DNS does not resolve outside names").Through(platform.ComponentMTA, v.Vantage)
+		doubt := userservice.OutgoingMail.MayBeAffectedBy("DNS does not resolve external names").Through(platform.ComponentMTA, v.Vantage)
 		// This warning is shown only if the group is dropped, as in a run without network.outbound.
 		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group).Shows(doubt)
 	default:

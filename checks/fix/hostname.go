@@ -39,14 +39,14 @@ func (a SetHostname) Automation() checks.Automation {
 
 	return checks.Automation{
 		Tasks: []checks.Task{{
-			Name:   "Set the host name",
+			Name:   "Set the hostname",
 			Module: "ansible.builtin.hostname",
 			Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Name), "use": checks.TaskText("systemd")},
 		}},
 		Preconditions: []checks.Precondition{{
 			Path:     "/proc/sys/kernel/hostname",
 			Pattern:  "^(" + regexp.QuoteMeta(a.Current) + "|" + regexp.QuoteMeta(a.Name) + ")$",
-			Expected: "the host name is " + a.Current + ", or already " + a.Name,
+			Expected: "the hostname is " + a.Current + ", or already " + a.Name,
 		}},
 		Edits:                  []checks.Edit{edit},
 		HasPlainCommand:        true,
@@ -66,19 +66,19 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 	case scope.Identity(node).MayBeOtherMachine:
 		return IdentityConflictRemedy(scope, node)
 	case !isFullName && scope.Vantage(node).Phase == checks.Health:
-		return checks.Fixf("Carbonio works only with the host name that it was installed with, which is " +
+		return checks.Fixf("Carbonio works only with the hostname that it was installed with, which is " +
 			"zimbra_server_hostname in localconfig.xml. Restore that name with hostnamectl and in /etc/hosts. Choose a " +
 			"new name only if carbonio-bootstrap has never run.")
 	case !isFullName:
 		return nil
 	case MayRename(scope, node), current == node:
-		return checks.Fixf("Set the host name to the node's full name.").Automate(SetHostname{Name: node, Current: current})
+		return checks.Fixf("Set the hostname to the node's full name.").Automate(SetHostname{Name: node, Current: current})
 	case isNameInUse(scope.Vantage(node)):
-		return checks.Fixf("Carbonio works only with the host name that it was installed with. If that name was %s, "+
+		return checks.Fixf("Carbonio works only with the hostname that it was installed with. If that name was %s, "+
 			"restore it with hostnamectl. Otherwise correct the inventory.", node).
 			InspectHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname"))
 	}
-	return checks.Fixf("Decide which host name is correct. If this machine should be named %s, rename it with "+
+	return checks.Fixf("Decide which hostname is correct. If this machine should be named %s, rename it with "+
 		"hostnamectl and check "+
 		"again. Otherwise correct the node's name in the inventory or in /etc/hosts.", node)
 }
@@ -106,7 +106,7 @@ func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
 			"Otherwise, add %s to DNS. Then check again.", conflict, node)
 	}
 
-	remedy := checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, or a mistake in DNS "+
+	remedy := checks.Fixf("First find out why %s. Look for an interface that is down, a wrong hostname, or a mistake in DNS "+
 		"or in the inventory.", conflict).
 		InspectOn(node, "uname -n\nip -br -4 address")
 	remedy[len(remedy)-1].IdentifiesMachine = true

@@ -61,7 +61,7 @@ var ownHostnameCheck = &checks.Check{
 	ID:       "hosts.self",
 	Title:    "/etc/hosts maps the node's full name to its real address",
 	Headline: checks.Headline{Problem: "/etc/hosts misnames this node", Repair: "/etc/hosts now names this node"},
-	Why: "Carbonio cannot be set up correctly unless the node's full host name resolves to its real address. Consul and " +
+	Why: "Carbonio cannot be set up correctly unless the node's full hostname resolves to its real address. Consul and " +
 		"carbonio-bootstrap reject a loopback address, such as the 127.0.1.1 that Debian and Ubuntu use by default. " +
 		"The full name must also come first on its line. Otherwise certificates, Consul and Kafka use the short name.",
 	Manual: "hostname -f\ngetent ahostsv4 $(hostname -f)\nip -br address",
@@ -160,8 +160,8 @@ var rewrittenAtBootCheck = &checks.Check{
 	Title:    "Neither cloud-init nor Proxmox overwrites /etc/hosts",
 	Headline: checks.Headline{Problem: "/etc/hosts is overwritten at boot", Repair: "/etc/hosts now survives a reboot"},
 	Why: "Your changes to /etc/hosts are lost at the next reboot if cloud-init or Proxmox manages the file. With " +
-		"manage_etc_hosts, cloud-init either rewrites the file from a template or maps the host name to 127.0.1.1. In " +
-		"a container, Proxmox rewrites the lines for localhost and the host name.",
+		"manage_etc_hosts, cloud-init either rewrites the file from a template or maps the hostname to 127.0.1.1. In " +
+		"a container, Proxmox rewrites the lines for localhost and the hostname.",
 	Manual: "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
 	Remedy: checks.Fixf("Change the cloud-init setting manage_etc_hosts to false. It is set either in the machine's " +
 		"user data or in /etc/cloud."),

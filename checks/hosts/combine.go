@@ -191,7 +191,7 @@ func (n *nodeFix) remedy(checkID string) checks.Remedy {
 func (n *nodeFix) describe() string {
 	lines := []string{"Change the following lines in /etc/hosts."}
 	if n.draft.renamesMachine() {
-		lines = []string{"Set the host name to " + n.observed.Vantage + ", and change the following lines in /etc/hosts."}
+		lines = []string{"Set the hostname to " + n.observed.Vantage + ", and change the following lines in /etc/hosts."}
 	}
 
 	for _, edit := range n.edits() {

@@ -23,9 +23,9 @@ func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 		return fix.HostnameRemedy(f.scope, f.Vantage, f.Hostname)
 	}
 	if name := f.otherNodeWithThisAddress(); name != "" {
-		return checks.Fixf("If this machine should be %s, change its host name with hostnamectl.", name)
+		return checks.Fixf("If this machine should be %s, change its hostname with hostnamectl.", name)
 	}
-	return checks.Fixf("Use hostnamectl to set a full host name that includes the domain.")
+	return checks.Fixf("Use hostnamectl to set a full hostname that includes the domain.")
 }
 
 // addOwnHostname returns the correction that sets the host name, gives the node one line in /etc/hosts, and removes its
@@ -41,7 +41,7 @@ func (f nodeHostsFile) addOwnHostname() correction {
 	case isLocalhostName(node.Name), !platform.IsValidFQDN(node.Name) && f.isInstalled():
 		return advise(f.renameMachineRemedy())
 	case !platform.IsValidFQDN(node.Name):
-		return advise(checks.Fixf("Use hostnamectl to add the domain to the host name %s. Then list the node once in "+
+		return advise(checks.Fixf("Use hostnamectl to add the domain to the hostname %s. Then list the node once in "+
 			"/etc/hosts, with its address, full name and short name.", platform.ShortHostname(node.Name)))
 	case hasOtherName && !fix.MayRename(f.scope, node.Name):
 		// The machine's current name must keep its line until a person has decided which name is right.
@@ -53,7 +53,7 @@ func (f nodeHostsFile) addOwnHostname() correction {
 
 	var rename correction
 	if hasOtherName {
-		rename = correction{advice: checks.Fixf("Set the host name to %s with hostnamectl.", node.Name), renamesMachine: true}
+		rename = correction{advice: checks.Fixf("Set the hostname to %s with hostnamectl.", node.Name), renamesMachine: true}
 	}
 
 	lines := f.ownLoopbackLines()

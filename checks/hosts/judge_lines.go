@@ -41,7 +41,7 @@ var syntaxProblemFormats = map[string]string{
 	platform.HostsProblemReversed:   "line %s of /etc/hosts is ignored because the name comes before the address",
 	platform.HostsProblemNotAddress: "line %s of /etc/hosts is ignored because it does not start with an address",
 	platform.HostsProblemNoName:     "line %s of /etc/hosts is ignored because there is no name after the address",
-	platform.HostsProblemBadName:    "line %s of /etc/hosts has an invalid host name, which cannot be resolved",
+	platform.HostsProblemBadName:    "line %s of /etc/hosts has an invalid hostname, which cannot be resolved",
 }
 
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant

@@ -108,7 +108,7 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 		problem = "makes the system query DNS before it reads " + hostsPath
 	case !hostsFileWins(hypotheticalHostname{inDNS: true, isLocalNode: true}):
 		serious = false
-		problem = "lets the myhostname module resolve the node's host name before " + hostsPath + " is read"
+		problem = "lets the myhostname module resolve the node's hostname before " + hostsPath + " is read"
 	default:
 		return lookupOrderCheck.Pass(result, nsswitchPath, "the system reads %s first, and then queries DNS", hostsPath).
 			Got("%s", order.describe())

@@ -24,7 +24,7 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 
 	switch {
 	case isLocalhostName(name):
-		return ownHostnameCheck.Fail(f, name, "this node is called %s, which is not a usable host name", name).
+		return ownHostnameCheck.Fail(f, name, "this node is called %s, which is not a usable hostname", name).
 			WithRemedy(f.renameMachineRemedy())
 
 	case identity.BlamesAnsibleHost, identity.MayBeOtherMachine && !slices.ContainsFunc(lines, isNonLoopbackIPv4Line):
@@ -32,19 +32,19 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 
 	case len(loopbackLines) > 0:
 		finding := ownHostnameCheck.Fail(f, name,
-			"/etc/hosts maps the host name to the loopback address %s, but Carbonio needs the real IP address",
+			"/etc/hosts maps the hostname to the loopback address %s, but Carbonio needs the real IP address",
 			loopbackLines[0].Address).
 			Got("%s", formatLines(loopbackLines[0])).
 			Want("%s", want)
 		return f.withCorrection(finding, f.addOwnHostname())
 
 	case len(lines) == 0:
-		finding := ownHostnameCheck.Fail(f, name, "the node's host name is missing from %s", hostsPath).
+		finding := ownHostnameCheck.Fail(f, name, "the node's hostname is missing from %s", hostsPath).
 			Want("%s", want)
 		return f.withSyntaxCauses(f.withCorrection(finding, f.addOwnHostname()), name)
 
 	case len(ipv4Lines) == 0:
-		finding := ownHostnameCheck.Fail(f, name, "the node's host name has no IPv4 address in /etc/hosts").
+		finding := ownHostnameCheck.Fail(f, name, "the node's hostname has no IPv4 address in /etc/hosts").
 			Got("%s", formatLines(lines[0])).
 			Want("%s", want)
 		return f.withCorrection(finding, f.dropIPv6(lines[0], name)).
@@ -58,8 +58,8 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 func (f nodeHostsFile) failIdentityConflict() checks.Finding {
 	ipv4Addresses := xslices.Filter(f.Addresses, netip.Addr.Is4)
 	return ownHostnameCheck.Fail(f, f.Vantage, "%s", f.scope.Identity(f.Vantage).Conflict).
-		Got("host name %s, with %s", truncateText(f.Hostname), cmp.Or(formatList(ipv4Addresses), "no IPv4 address")).
-		Want("the inventory, DNS and the host name all identify the same machine").
+		Got("hostname %s, with %s", truncateText(f.Hostname), cmp.Or(formatList(ipv4Addresses), "no IPv4 address")).
+		Want("the inventory, DNS and the hostname all identify the same machine").
 		WithRemedy(fix.IdentityConflictRemedy(f.scope, f.Vantage))
 }
 
@@ -76,7 +76,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case !isLocalAddress && len(f.Addresses) > 0:
 		finding := ownHostnameCheck.Fail(f, name,
-			"/etc/hosts maps the host name to %s, but this node only has %s", address, listInSentence(f.Addresses)).
+			"/etc/hosts maps the hostname to %s, but this node only has %s", address, listInSentence(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want)
 		return f.withCorrection(finding, f.correctAddress(f.owningNode(), line)).
@@ -161,7 +161,7 @@ func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Findin
 
 	return ownHostnameCheck.Fail(f, f.Vantage, "this machine is named %s, but its IP address belongs to %s", f.Vantage, other).
 		Got("%s", formatList(f.Addresses)).
-		Want("a host name and an IP address that belong to the same node").
+		Want("a hostname and an IP address that belong to the same node").
 		WithRemedy(remedy).
 		CausedBy(crossNodeAgreementCheck.Ref(f.Vantage))
 }

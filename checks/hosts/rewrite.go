@@ -169,7 +169,7 @@ func (n *nodeFix) canBeTask(c change) bool { return n.reasonAgainstTask(c) == ""
 // reasonAgainstTask returns why a change may be pasted by a person but not made unattended, or "".
 func (n *nodeFix) reasonAgainstTask(c change) string {
 	if c.renamesMachine && len(n.rename().Automation().Tasks) == 0 {
-		return "the present host name could not be verified"
+		return "the present hostname could not be verified"
 	}
 
 	for _, written := range c.addresses {

@@ -117,7 +117,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	switch {
 	case rewriter.Mode == rewriteModeLoopbackLine, (len(lost) == 0 || needsNewName) && rewriter.templatePutsSelfOnLoopback():
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"cloud-init maps the host name to a loopback address at every boot")
+			"cloud-init maps the hostname to a loopback address at every boot")
 	case len(lost) > 0 && needsNewName:
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
 	case len(lost) > 0:

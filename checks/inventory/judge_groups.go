@@ -44,8 +44,8 @@ func (l *linter) missingRolesRemedy() checks.Remedy {
 		list = names[0] + "," + strings.Join(names[1:], ",")
 	}
 
-	return checks.Fixf(`To check the nodes without roles, list their full names instead of the file, as in "-i %s". To check `+
-		"their roles too, use the inventory of Carbonio's installer, or write one from the example "+
+	return checks.Fixf(`To check the nodes without an inventory, list their full names instead of the file, as in "-i %s". To check `+
+		"their components too, use the inventory of Carbonio's installer, or write one from the example "+
 		"/usr/share/doc/carbonio-check/docs/inventories/multi-server.", list)
 }
 
@@ -55,7 +55,7 @@ func (l *linter) judgeGroups() {
 	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroupName)
 
 	if l.hasNoCarbonioGroup() {
-		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio groups, so it gives the nodes no roles", file).
+		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio groups, so it assigns no components to the nodes", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
 			WithRemedy(l.missingRolesRemedy()))
 		return

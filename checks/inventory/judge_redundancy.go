@@ -59,11 +59,11 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 	case info.HA == 1:
 		return redundancyCheck.Pass(l, name, "%s is designed to run without redundancy", name).Got("%s", nodeList)
 	case canLose == 0:
-		return redundancyCheck.Warn(l, name, "the %s role runs only on %s, which is a single point of failure", name, nodes[0]).
+		return redundancyCheck.Warn(l, name, "the %s component runs only on %s, which is a single point of failure", name, nodes[0]).
 			Got("1 node").
 			Want("%d nodes", info.HA)
 	}
-	return redundancyCheck.Pass(l, name, "the %s role can lose %d of its %d nodes (%s)", name, canLose, len(nodes), nodeList).
+	return redundancyCheck.Pass(l, name, "the %s component can lose %d of its %d nodes (%s)", name, canLose, len(nodes), nodeList).
 		Got("%s", nodeList)
 }
 

@@ -105,7 +105,7 @@ func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effe
 }
 
 func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem {
-	clients := checks.CountOf(failures.Clients, "outside client")
+	clients := checks.CountOf(failures.Clients, "external client")
 	if failures.Attempts >= streak.KeptFailures && !failures.IsStale(j.now) {
 		clients = "at least " + clients
 	}
@@ -115,7 +115,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),
 		remedy:  failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
 		causes:  j.causesOfRefusal(failures),
-		effects: incomingMail.brokenAt(j.mta, "Postfix refuses mail from outside"),
+		effects: incomingMail.brokenAt(j.mta, "Postfix refuses external mail"),
 	}
 
 	switch {
@@ -167,7 +167,7 @@ func (j trafficJudge) describeRefusedSubmissions(failures failureStreak) mailPro
 func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	origin, services := "that users sent", outgoingMail
 	if failures.Route == postfixlog.RouteStoppedIn {
-		origin, services = "from outside", incomingMail
+		origin, services = "from external senders", incomingMail
 	}
 
 	culprit := "Postfix"

@@ -53,7 +53,7 @@ func judgeTrustedClients(basis checks.ProbeResult[postfixlog.Site, mynetworksDat
 	if data.GatewaySenders >= minGatewaySenders {
 		problems = append(problems, checks.Textf(
 			"%s may be an open relay because mail from %s arrived from the default gateway %s, which is in mynetworks",
-			mta, "at least "+checks.CountOf(data.GatewaySenders, "outside sender"), data.Gateway))
+			mta, "at least "+checks.CountOf(data.GatewaySenders, "external sender"), data.Gateway))
 	}
 	address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta))
 	if isMissing && !slices.Contains(refused.clients(), address) {

@@ -86,7 +86,7 @@ func judgeMynetworks(result checks.ProbeResult[postfixlog.Site, mynetworksData],
 		return finding
 	}
 
-	finding := openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
+	finding := openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes external addresses", mta).
 		Got("%s", listed).
 		Want("only the platform's own networks").
 		WithRemedy(trust.remedy())

@@ -123,12 +123,12 @@ func (b burst) judge(limit int) checks.Finding {
 	var who string
 	if b.Client.IsValid() {
 		who = "a client"
-		finding = sendersCheck.Warn(b.result, b.Name(), "the client %s wrote to %s outside recipients in an hour, "+
+		finding = sendersCheck.Warn(b.result, b.Name(), "the client %s wrote to %s external recipients in an hour, "+
 			"without a login and with senders in domains that are not hosted here", b.Name(), checks.Amount(count)).
 			WithRemedy(b.clientRemedy())
 	} else {
 		who = "an account"
-		finding = sendersCheck.Warn(b.result, b.Account, "%s wrote to %s outside recipients in an hour", b.Account, checks.Amount(count)).
+		finding = sendersCheck.Warn(b.result, b.Account, "%s wrote to %s external recipients in an hour", b.Account, checks.Amount(count)).
 			WithRemedy(b.accountRemedy().Or(sendersCheck.Remedy))
 	}
 
@@ -189,7 +189,7 @@ func judgeQuietSenders(result sendersResult, limit int) checks.Finding {
 		return sendersCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", programs.MailLog)
 	}
 
-	return sendersCheck.Pass(result, mta, "in the last %s, no account wrote to more than %s outside recipients in an hour",
+	return sendersCheck.Pass(result, mta, "in the last %s, no account wrote to more than %s external recipients in an hour",
 		formatSendersPeriod(result), checks.Amount(limits.Sentence("%s", limit)))
 }
 

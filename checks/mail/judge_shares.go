@@ -34,7 +34,7 @@ func (j trafficJudge) judgeShare(failures failureStreak) mailProblem {
 func (s failureStreak) describeRoute() string {
 	switch s.Route {
 	case postfixlog.RouteFromOutside, postfixlog.RouteStoppedIn:
-		return "from outside"
+		return "from external senders"
 	case postfixlog.RouteOwnMail:
 		return "from webmail"
 	case postfixlog.RouteSubmission:

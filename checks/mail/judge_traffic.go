@@ -155,7 +155,7 @@ func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks
 
 	switch {
 	case j.Delivered > 0:
-		return trafficCheck.Pass(basis, j.mta, "in the last %s, Postfix accepted %s from outside and delivered %s to mailstores",
+		return trafficCheck.Pass(basis, j.mta, "in the last %s, Postfix accepted %s from external senders and delivered %s to mailstores",
 			period, accepted, checks.CountOf(j.Delivered, "message"))
 	case j.Inbound.AcceptedMessages == 0 && j.Latest != nil && j.now.Sub(j.Latest.LastOutgoing) <= trafficWindow:
 		return trafficCheck.Skip(basis, j.mta, "the mail log shows only outgoing mail in the last %s", period)
@@ -164,7 +164,7 @@ func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks
 	case j.isOld() && j.Inbound.AcceptedMessages >= streak.FailedAttempts.Value(j.scope) && !queue.holdsMailForOwnHops:
 		// The counts do not tell a bounce without a next hop from spam that the filter has discarded.
 		finding := trafficCheck.Warn(basis, j.mta,
-			"Postfix accepted %s from outside in the last %s, and none has reached a mailstore", accepted, period)
+			"Postfix accepted %s from external senders in the last %s, and none has reached a mailstore", accepted, period)
 		finding.IsSymptom = true
 		return finding
 	}
@@ -226,7 +226,7 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 	case hasFailedSince:
 		return []userservice.Effect{j.notSeen(service, "the latest attempt failed")}
 	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= streak.FailedAttempts.Value(j.scope):
-		return []userservice.Effect{j.notSeen(service, "the latest messages from outside have not reached a mailbox")}
+		return []userservice.Effect{j.notSeen(service, "the latest external messages have not reached a mailbox")}
 	case service == userservice.OutgoingMail && j.Latest.PostponedSince >= streak.RepeatedFailures.Value(j.scope):
 		return []userservice.Effect{service.NotSeen("other servers have deferred the latest messages, which may be greylisting").
 			Through(platform.ComponentMTA, j.mta)}
@@ -268,7 +268,7 @@ func (j trafficJudge) describeSilence(service userservice.Service) string {
 	case j.isOld():
 		return "an older carbonio-check collected the data"
 	case service == userservice.IncomingMail:
-		return "no mail from outside was delivered in the last " + string(j.formatPeriod())
+		return "no external mail was delivered in the last " + string(j.formatPeriod())
 	}
 	return "no mail went out in the last " + string(j.formatPeriod())
 }

@@ -99,7 +99,7 @@ var (
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
 	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
-		"Warn if one account, or one client without a login, has written to more different outside recipients than this in an hour.")
+		"Warn if one account, or one client without a login, has written to more different external recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
 			"Unless you set this, their refusals do not count here.")
@@ -360,7 +360,7 @@ var trafficCheck = &checks.Check{
 			"bounces object to this server.",
 			failedProvidersSetting.Default, streak.LongRun, postfixlog.MinUserWitnesses, postfixlog.MinBlockedMessages),
 		limits.Sentence("Refused or discarded mail may be spam, so it counts only if it includes the mail of your users or of "+
-			"earlier senders. After %s without any mail from outside, many refusals for existing users warn too.",
+			"earlier senders. After %s without any external mail, many refusals for existing users warn too.",
 			streak.MaxSilence),
 		limits.Sentence("Errors for only one mailbox are a warning. Full or locked mailboxes count only if there are %s.",
 			streak.MinClosedAccounts),
@@ -379,10 +379,10 @@ var trafficCheck = &checks.Check{
 
 var sendersCheck = &checks.Check{
 	ID:       checkid.MailSenders,
-	Title:    "No account has written to unusually many outside recipients",
+	Title:    "No account has written to unusually many external recipients",
 	Headline: checks.Headline{Problem: "an account sends mass mail", Repair: "the mass mailing has stopped"},
 	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. The check counts the different " +
-		"outside recipients of each account in the mail log, for any hour of the last day. A client that does not log in, such " +
+		"external recipients of each account in the mail log, for any hour of the last day. A client that does not log in, such " +
 		"as an infected PC in mynetworks, counts by its IP address. If the mail is a newsletter, add a waiver with the account " +
 		"or the IP address as its target.",
 	Manual: "grep -o 'sasl_username=[^,]*' " + programs.MailLog + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
@@ -416,7 +416,7 @@ var policyServicesCheck = &checks.Check{
 	Title:    "The Postfix policy services respond",
 	Headline: checks.Headline{Problem: "a Postfix policy service fails", Repair: "Postfix's policy services work again"},
 	Why: "While a policy service such as cbpolicyd is down, Postfix refuses mail with a temporary error. " +
-		"Often only outside senders are affected, because local clients are accepted before the service is queried. " +
+		"Often only external senders are affected, because local clients are accepted before the service is queried. " +
 		"The check sends a request without a sender or a recipient to each policy service listed in main.cf.",
 	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
 		"nc -zv localhost 10031     # cbpolicyd",
@@ -604,8 +604,8 @@ var openRelayCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "Postfix's relay rules are unsafe", Repair: "Postfix's relay rules are safe now"},
 	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. Spammers find " +
 		"an open relay within hours, and other servers then block the platform's addresses. An invalid entry in mynetworks " +
-		"makes Postfix defer all mail from outside. The check also warns if mynetworks lacks the MTA's own address, has a " +
-		"public range with room for more than the nodes, or has a default gateway through which mail from outside arrives.",
+		"makes Postfix defer all external mail. The check also warns if mynetworks lacks the MTA's own address, has a " +
+		"public range with room for more than the nodes, or has a default gateway through which external mail arrives.",
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks are allowed to relay mail.").
@@ -636,7 +636,7 @@ var blocklistsCheck = &checks.Check{
 	ID:       "mail.blocklists",
 	Title:    "The MTA's DNS blocklists work correctly",
 	Headline: checks.Headline{Problem: "a DNS blocklist stops no spam", Repair: "the DNS blocklists work again"},
-	Why: "A broken blocklist can make Postfix refuse all outside mail, and other servers reject mail from a listed address. " +
+	Why: "A broken blocklist can make Postfix refuse all external mail, and other servers reject mail from a listed address. " +
 		"Spamhaus returns 127.255.255.254 for every sender if it is queried through a public resolver, and a list that " +
 		"has shut down may return anything. Postfix treats such a reply as a listing. The check also looks up the " +
 		"MTA's own public IPv4 address in these lists, unless the MTA uses a relay host. Behind NAT, the check uses the address that the MTA's HELO name resolves to.",

@@ -134,7 +134,7 @@ func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
 	log := logged(2*time.Hour, "lmtp", delivery) + logged(30*time.Minute, "lmtp", delivery) + flood
 
 	finding := findingOnMTA(t, trafficCheck, mtaWithTraffic(log+logged(9*time.Minute, "lmtp", delivery), 0))
-	assert.Equal(t, "in the last 9 minutes, Postfix accepted 0 messages from outside and delivered 1 message to mailstores",
+	assert.Equal(t, "in the last 9 minutes, Postfix accepted 0 messages from external senders and delivered 1 message to mailstores",
 		finding.Message.String())
 
 	finding = findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))

@@ -58,7 +58,7 @@ func checkSenders(t *testing.T, server mailServer) ([]checks.Finding, string) {
 func TestRecipientsOfAnAccountAreCounted(t *testing.T) {
 	const (
 		outside = "r#@example.net"
-		warning = "ann@example.com wrote to 101 outside recipients in an hour"
+		warning = "ann@example.com wrote to 101 external recipients in an hour"
 	)
 	sent := func(client, from, to string) string { return mailing(time.Hour, client, from, to, 101, accepted) }
 	fromBob := mailing(50*time.Minute, webmail, "bob@example.com", "s#@example.net", 60, accepted)
@@ -151,7 +151,7 @@ func TestRecipientsOfAClientWithoutLoginAreCounted(t *testing.T) {
 			assert.Equal(t, checks.Pass, findings[0].Status, "%s: %s", name, findings[0].Message)
 		} else {
 			assert.Equal(t, test.wantClient, findings[0].Target, name)
-			assert.Contains(t, findings[0].Message.String(), test.wantClient+" wrote to 101 outside recipients", name)
+			assert.Contains(t, findings[0].Message.String(), test.wantClient+" wrote to 101 external recipients", name)
 		}
 	}
 }
@@ -171,7 +171,7 @@ func TestWithoutLDAPTheLogShowsTheLocalDomains(t *testing.T) {
 		fromAnn(50*time.Minute, "u#@example.com", 101) + incoming(time.Minute, ownStore, accepted).times(1)
 
 	findings, _ := checkSenders(t, mailServer{log: log})
-	assert.Equal(t, "ann@example.com wrote to 101 outside recipients in an hour", findings[0].Message.String())
+	assert.Equal(t, "ann@example.com wrote to 101 external recipients in an hour", findings[0].Message.String())
 }
 
 func TestABurstIsOneEventUntilAnotherDay(t *testing.T) {

@@ -343,7 +343,7 @@ func TestAFilterBeforeTheQueueAcceptsMailToo(t *testing.T) {
 		o.refuse(fromPartner(person), "451 4.3.0 Error")
 	}
 	problem, _ := o.judge(t)
-	assert.Contains(t, problem.Message.String(), "12 outside clients")
+	assert.Contains(t, problem.Message.String(), "12 external clients")
 
 	o.write("smtpd", "NOQUEUE: client=%s", fromPartner(0).client)
 	o.write("smtpd", "proxy-accept: END-OF-MESSAGE: 250 2.0.0 Ok: queued as B1; from=<a@b> to=<c@d> proto=ESMTP helo=<a>")

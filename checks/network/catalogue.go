@@ -102,9 +102,9 @@ var portCheck = &checks.Check{
 		"Another node's optional exporters are known only if it ran the checks too. Otherwise a refused port 9256 or 9810 is " +
 			"skipped even if its exporter is installed, and a dropped one fails even if it is not.",
 		"Only default ports are tested. One that LDAP has moved is skipped, and fails if no node of the run can read LDAP directly.",
-		"While the roles are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
+		"While the components are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
 			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. It does so " +
-			"even if one node is to hold a role together with all its clients, as PostgreSQL's node does without connectors.",
+			"even if one node is to hold a component together with all its clients, as PostgreSQL's node does without connectors.",
 		"The syslog server is known only from an inventory.",
 		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
 			"changes the default zone, and says so.",
@@ -182,7 +182,7 @@ var outboundCheck = &checks.Check{
 	ID:       "network.outbound",
 	Title:    "The node reaches the repositories and external services that it needs",
 	Headline: checks.Headline{Problem: "cannot reach an outside server", Repair: "outside servers respond again"},
-	Why: "The node needs outside services for its packages, its license and its mail to other domains. " +
+	Why: "The node needs external services for its packages, its license and its mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
 		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys. " +
 		"On an installed node, a built-in HTTPS service that is down while others respond is only a warning, except before an upgrade.",

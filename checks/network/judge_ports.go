@@ -134,7 +134,7 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 		return nameUnresponsiveNode(portCheck.UnknownFromProbe(p.basis, p.target), p.to.Name).CausedBy(checks.PingRef(p.to.Name))
 	case p.portResult == nil && p.mayLackRole:
 		finding := portCheck.Skip(p.basis, p.target, "%s (%s) was not tested, because only an inventory names that role", p.target, p.spec.Purpose)
-		finding.Marks.SetOmission(mark.Omission{Name: "some ports between the nodes", Reason: "their roles could not be discovered"})
+		finding.Marks.SetOmission(mark.Omission{Name: "some ports between the nodes", Reason: "their components could not be discovered"})
 		return finding
 	case p.portResult == nil:
 		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not tested", p.target, p.spec.Purpose)

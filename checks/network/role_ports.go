@@ -86,8 +86,8 @@ func (p *platformIndex) withRolePortsLeft(remedy checks.Remedy) checks.Remedy {
 	if !p.hasUnknownRoles() {
 		return remedy
 	}
-	return remedy.Then(checks.Fixf("This does not open the roles' ports, such as LDAP's, which remain to be checked " +
-		"for each node. For that, name the roles in an inventory (-i)."))
+	return remedy.Then(checks.Fixf("This does not open the components' ports, such as LDAP's, which remain to be checked " +
+		"for each node. For that, name the components in an inventory (-i)."))
 }
 
 // countBlockedClients returns, by node and port, how many nodes reach that node but not that port.
@@ -142,15 +142,15 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 	failure := portCheck.Fail(inferredFromAllNodes, rolePortsTarget,
 		"no node accepts the other nodes' connections for %s", english.List(roles)).
 		Got("blocked on every node: %s", english.List(evidence)).
-		WithRemedy(checks.Fixf("In the firewalls, open each role's ports on the node that will have that role, only to the other " +
-			"nodes. To get the exact ports for your layout, and the commands, name the roles in an inventory (-i)."))
+		WithRemedy(checks.Fixf("In the firewalls, open each component's ports on the node that will have that component, only to the other " +
+			"nodes. To get the exact ports for your layout, and the commands, name the components in an inventory (-i)."))
 	return headline.Mark(failure, "a firewall blocks other nodes", "nodes reach the port again")
 }
 
 // skipRolePorts returns the finding for ports that remain to be checked. It names the nodes that close some.
 func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
 	const maxNames = 3
-	reminder := soleserver.Reminder("the roles' ports")
+	reminder := soleserver.Reminder("the components' ports")
 	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
 
 	var nodes []string

@@ -71,7 +71,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 				"Carbonio's playbooks will fail because they require an HTTP or HTTPS repository URL that contains the "+
 					"word \"zextras\"").
 				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
-				WithRemedy(checks.Fixf("Give the mirror a host name or path that contains the word \"zextras\", and use that "+
+				WithRemedy(checks.Fixf("Give the mirror a hostname or path that contains the word \"zextras\", and use that "+
 					"URL on every node.")))
 
 		case slices.ContainsFunc(nodes, n.sharesManagerWithConfiguredNode):

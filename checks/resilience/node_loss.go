@@ -146,7 +146,7 @@ func withLimits(pass checks.Finding, stops impact.Stops) checks.Finding {
 		pass.Message = checks.Textf("%s; %s may also be affected", pass.Message, english.List(stops.Possibly))
 	}
 	if len(stops.WithUnseenSpare) > 0 {
-		pass.Message = checks.Textf("%s; no spare was seen for %s", pass.Message, english.List(stops.WithUnseenSpare))
+		pass.Message = checks.Textf("%s; no standby was seen for %s", pass.Message, english.List(stops.WithUnseenSpare))
 	}
 	if len(stops.Unchecked) > 0 {
 		unchecked := english.List(stops.Unchecked)

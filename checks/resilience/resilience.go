@@ -31,7 +31,7 @@ var failureToleranceCheck = &checks.Check{
 	ID:       "resilience.tolerance",
 	Title:    "The platform can tolerate the loss of a node as well as a healthy platform can",
 	Headline: checks.Headline{Problem: "the platform has lost redundancy", Repair: "the platform is redundant again"},
-	Why: "A node often has several roles, and roles depend on each other, so losing one more node can stop several services at once. " +
+	Why: "A node often has several components, and components depend on each other, so losing one more node can stop several services at once. " +
 		"For example, PostgreSQL needs Consul to elect its leader, and mail needs the last working MTA. This risk can exist even " +
 		"if everything is currently working.",
 	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",

@@ -28,7 +28,7 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		mbox1         = "stops access to the mailboxes on mbox1 for their users"
 		first         = "ldap1, mbox1, edge1: " + mbox1
 		second        = "ldap2, mbox2, edge2: stops access to the mailboxes on mbox2 for their users"
-		unseen        = "; possibly stops incoming mail, outgoing mail, webmail and mail clients (no spare was seen)"
+		unseen        = "; possibly stops incoming mail, outgoing mail, webmail and mail clients (no standby was seen)"
 		uncheckedLDAP = "; possibly stops LDAP (not checked)"
 		balance       = "; assumes that a balancer takes the users off "
 	)

@@ -154,7 +154,7 @@ var optMountCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "/opt lacks its own lasting disk", Repair: "/opt now has its own disk"},
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
-		"servers, a shared disk causes only a warning. A single server and the other roles need no separate /opt, " +
+		"servers, a shared disk causes only a warning. A single server and the other components need no separate /opt, " +
 		"but one that they have must work.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +

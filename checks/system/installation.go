@@ -45,7 +45,7 @@ var installationCheck = &checks.Check{
 		"A node that has mail, rotated logs, an upgrade, a finished pending setup or data of an unrecorded bootstrap counts as " +
 			"running, even if its bootstrap never ended. Only its packages, localconfig.xml and the later steps are then checked here.",
 		"Of the packages that were never unpacked, only those of the Directory Server, MTA, Proxy and mailstore are missed, " +
-			"and only if the node's roles are known or it is assumed to be a single server.",
+			"and only if the node's components are known or it is assumed to be a single server.",
 	},
 }
 

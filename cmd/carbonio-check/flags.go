@@ -48,7 +48,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.SortFlags = false
 
 	flags.StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
-		"Read the nodes from the Ansible inventory at `PATH`, which is a file, a directory, or host names with commas. Can be repeated")
+		"Read the nodes from the Ansible inventory at `PATH`, which is a file, a directory, or hostnames with commas. Can be repeated")
 	flags.StringVar(&opts.NodeName, "as", "", "Treat this machine as the inventory host `NAME`. Default: its full hostname")
 	flags.BoolVar(&opts.NoDiscovery, "no-discovery", false,
 		"Do not search LDAP and the cluster configuration for other nodes when there is no inventory")

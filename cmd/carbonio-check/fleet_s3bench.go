@@ -40,7 +40,7 @@ For details on the bucket, the access keys and the requirements, run
 	}
 
 	cmd.Flags().StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
-		"Read the nodes from the Ansible inventory at `PATH`, or from host names with commas. Can be repeated")
+		"Read the nodes from the Ansible inventory at `PATH`, or from hostnames with commas. Can be repeated")
 	addBucketFlags(cmd, &opts.Bucket)
 	addWorkloadFlags(cmd, &opts.Workload)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.FleetFormats))

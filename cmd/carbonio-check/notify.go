@@ -18,7 +18,7 @@ func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
 	var configPaths []string
 	cmd := &cobra.Command{
 		Use:   "notify-test",
-		Short: "Send a test notification",
+		Short: "Send a test alert",
 		Long: `Send a test message to each mail recipient and to the webhook in the notify section of
 the configuration, and request each heartbeat. Like the systemd timer, this command reads
 ` + config.SystemFile + `, unless you specify another file. It runs no checks.
@@ -69,7 +69,7 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 			status = app.ExitCannotRun
 			continue
 		}
-		fmt.Fprintln(env.Stdout, "Sent a test notification to", channel.Name)
+		fmt.Fprintln(env.Stdout, "Sent a test alert to", channel.Name)
 		if reply := channel.LastReply(); reply != "" {
 			fmt.Fprintln(env.Stdout, "  The monitor replied:", terminal.SanitizeLine(reply))
 		}

@@ -39,7 +39,7 @@ func describeSharedSecrets(
 		return nil
 	}
 
-	advice := "name the roles in an inventory (-i)"
+	advice := "name the components in an inventory (-i)"
 	switch {
 	case slices.Equal(listSent(checks.Preinstall), sent):
 		advice = "list only the nodes that need them" // A named subject runs whatever the roles are.

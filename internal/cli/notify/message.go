@@ -73,7 +73,7 @@ func (s Style) Compose(update Update) (Message, bool) {
 // TestMessage returns the message with which an administrator tests the channels.
 func (s Style) TestMessage() Message {
 	return s.newNotice("test notification", stateTest, "notifications arrive here",
-		"Notifications arrive here. This test did not check anything.", "")
+		"Alerts arrive here. This test did not check anything.", "")
 }
 
 // FailureMessage returns the message about a run that ended with an error.

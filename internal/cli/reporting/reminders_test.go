@@ -53,7 +53,7 @@ func TestReminders(t *testing.T) {
 		{"HA", "", `^not checked: the S3 bucket and the load balancer \(needed for HA, but not configured\)$`},
 		{"HA", "skip: [{check: s3, reason: later}]", `^not checked: the load balancer \(needed`},
 		{"HA", balancerConfig, `the load balancer \(possible only after the installation\)`},
-		{"names", bucketConfig, `the roles' sizes .* the S3 bucket \(name the subject "s3"\)`},
+		{"names", bucketConfig, `the components' sizes .* the S3 bucket \(name the subject "s3"\)`},
 	} {
 		got := belowVerdict(t, checkWithReminders(t, test.mode, test.config), terminal.Terminal{Width: 80, Brief: true})
 		assert.Regexp(t, test.want, screen.Unwrap(got), "%+v", test)

@@ -153,9 +153,9 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 		return degraded(userservice.OnUsers, "%s may be affected because %s and no other %s was seen to work", users, reason, harm.Role.Name), true
 	case impact.NoSpare:
 		if harm.Up > 1 {
-			return degraded(userservice.OnRedundancy, "users should notice nothing, but there is one spare less, because %s", reason), harm.IsProven()
+			return degraded(userservice.OnRedundancy, "users should notice nothing, but there is one standby fewer, because %s", reason), harm.IsProven()
 		}
-		return degraded(userservice.OnRedundancy, "users should notice nothing, but there is no spare, because %s", reason), harm.IsProven()
+		return degraded(userservice.OnRedundancy, "users should notice nothing, but there is no standby, because %s", reason), harm.IsProven()
 	case impact.Doubt:
 	}
 	return service.NotSeen("%s", evidence), true

@@ -57,7 +57,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"one proxy is stopped": {
 			healthy().Stop(nginx, "edge1"), "works works redundancy redundancy",
-			"users should notice nothing, but there is no spare, because nginx is down on edge1",
+			"users should notice nothing, but there is no standby, because nginx is down on edge1",
 		},
 		"an unseen proxy is no spare": {
 			healthy().Stop(nginx, "edge1").Hide("edge2"), "works works users users",
@@ -65,7 +65,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"Consul has seen the other proxy": {
 			healthy().Stop(nginx, "edge1").Hide("edge2").Add(healthyInConsul), "works works redundancy redundancy",
-			"users should notice nothing, but there is no spare, because nginx is down on edge1",
+			"users should notice nothing, but there is no standby, because nginx is down on edge1",
 		},
 		"a spare is off": {healthy().SwitchOff("edge2"), "works works works works", ""},
 		"the last MTA is stopped": {
@@ -85,7 +85,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"the second MX would keep the mail": {
 			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge2")), "redundancy works works works",
-			"users should notice nothing, but there is no spare, because mail is stuck on edge2",
+			"users should notice nothing, but there is no standby, because mail is stuck on edge2",
 		},
 
 		"one mailstore is stopped": {
@@ -112,7 +112,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"a mailstore with only replicas is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox2"), "redundancy works redundancy redundancy",
-			"users should notice nothing, but there is no spare, because the mailbox service is down on mbox2",
+			"users should notice nothing, but there is no standby, because the mailbox service is down on mbox2",
 		},
 		"its source is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox1"), "broken works broken broken",
@@ -127,7 +127,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 
 		"one LDAP master is stopped": {
 			healthy().Stop(slapd, "ldap1"), "redundancy redundancy redundancy redundancy",
-			"users should notice nothing, but there is no spare, because LDAP is down on ldap1",
+			"users should notice nothing, but there is no standby, because LDAP is down on ldap1",
 		},
 		"the other one refuses connections": {
 			healthy().Stop(slapd, "ldap1").Hide("ldap2").Add(finding(checks.Fail, checks.PortRef("ldap2", 389, "tcp"), "ldap1")),
@@ -135,7 +135,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"only a replica is left": {
 			healthy().MakeLDAPReplica().Stop(slapd, "ldap1"), "redundancy redundancy users redundancy",
-			"users should notice nothing, but there is no spare, because LDAP is down on ldap1",
+			"users should notice nothing, but there is no standby, because LDAP is down on ldap1",
 		},
 		"a mailstore knows only the stopped master": {
 			healthy().SetLDAPURL("mbox1", "ldap://ldap1:389").Stop(slapd, "ldap1"), "users redundancy users users",

@@ -43,7 +43,7 @@ func describeLoweredFailures(scope checks.Scope, findings []checks.Finding, warn
 	if scope.Topology.HostList != nil || checks.ScenarioSetting.Value(scope) != "" {
 		advice = "name them in an inventory (-i)"
 	}
-	return strings.Join(clauses, "; ") + ". The roles are unknown, so " + advice
+	return strings.Join(clauses, "; ") + ". The components are unknown, so " + advice
 }
 
 // describeClosedPorts returns which ports a firewall closes, or "".

@@ -151,8 +151,8 @@ func (l *reminderList) addCertificate() {
 
 // addRoles adds what a list of names leaves open, apart from the ports.
 func (l *reminderList) addRoles() {
-	l.add(checkid.SystemMemory, soleserver.Reminder("the roles' sizes"))
-	l.add(checkid.StorageSize, soleserver.Reminder("the roles' sizes"))
+	l.add(checkid.SystemMemory, soleserver.Reminder("the components' sizes"))
+	l.add(checkid.StorageSize, soleserver.Reminder("the components' sizes"))
 	if !xslices.All(l.findingsByCheck[checkid.StorageOptMount], func(f *checks.Finding) bool { return f.Target == "" || wasTried(f) }) {
 		l.add(checkid.StorageOptMount, soleserver.Reminder("a mailstore's /opt"))
 	}

@@ -179,7 +179,7 @@ func (m Model) DescribeRestart(nodes, batch []platform.Node) string {
 	add("stops %s for those who connect there", stops.Partly)
 	add("stops %s, which no other node has", cluster.Difference(components, forEveryone))
 	add("possibly stops %s", stops.Possibly)
-	add("possibly stops %s (no spare was seen)", stops.WithUnseenSpare)
+	add("possibly stops %s (no standby was seen)", stops.WithUnseenSpare)
 	add("possibly stops %s (not checked)", stops.Unchecked)
 	if len(clauses) == 0 {
 		clauses = []string{"nothing stops"}

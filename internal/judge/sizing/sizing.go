@@ -93,7 +93,7 @@ func smallestRole(profiles []platform.Profile, singleServer platform.Profile) pl
 	severalNodes := platform.Topology{Nodes: make([]platform.Node, 2)}
 
 	smallest := singleServer
-	smallest.Name = "the smallest role"
+	smallest.Name = "the smallest component"
 	for _, builtIn := range platform.DefaultSizingProfiles {
 		for _, component := range builtIn.Components {
 			node := platform.Node{Components: []platform.Component{component}}
@@ -128,7 +128,7 @@ func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 	case m.HasUnknownRoles:
 		return checks.Textf("a single server needs %s", size(m.Profile))
 	case m.isSmallestRole:
-		return checks.Textf("the smallest role needs %s", size(m.Profile))
+		return checks.Textf("the smallest component needs %s", size(m.Profile))
 	}
 	return checks.Textf("its components need %s", size(m.Profile))
 }

@@ -47,15 +47,15 @@ func IsScenarioGuessed(scope checks.Scope, node string) bool {
 // HowToNameRoles returns the end of the remedy for a warning that [MayBe] makes necessary.
 func HowToNameRoles(scope checks.Scope) checks.Remedy {
 	if scope.Topology.HostList != nil {
-		return checks.Fixf("Only some roles need this. To check only their nodes, name the roles in an inventory (-i).")
+		return checks.Fixf("Only some components need this. To check only their nodes, name the components in an inventory (-i).")
 	}
 	return checks.Fixf(`If this is the only server, set "scenario: single-server" in the configuration (-c). ` +
-		"Otherwise name each node's roles in an inventory (-i).")
+		"Otherwise name each node's components in an inventory (-i).")
 }
 
 // Reminder returns the note on something that cannot be checked while the roles are unknown.
 func Reminder(name string) mark.Reminder {
-	return mark.Reminder{Name: name, Reason: "roles unknown", Hint: "use an inventory"}
+	return mark.Reminder{Name: name, Reason: "components unknown", Hint: "use an inventory"}
 }
 
 // WithHowToNameRoles returns the finding with [HowToNameRoles] at the end of its remedy.
@@ -98,7 +98,7 @@ func describeAffected(scope checks.Scope, node string, roles []platform.Componen
 		return "a platform of several nodes"
 	}
 
-	withRole := "a node with the " + strings.Join(xslices.Map(roles, platform.Component.Title), " or ") + " role"
+	withRole := "a node with the " + strings.Join(xslices.Map(roles, platform.Component.Title), " or ") + " component"
 	if IsScenarioGuessed(scope, node) {
 		return "a single server or " + withRole
 	}

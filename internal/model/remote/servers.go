@@ -81,7 +81,7 @@ func parseServer(item string, defaultPort int) (host string, port int, err error
 		host, portText = strings.Trim(item, "[]"), strconv.Itoa(defaultPort)
 	}
 	if host = NormalizeHost(host); host == "" {
-		return "", 0, fmt.Errorf("%.80q is not a host name or an IP address; separate the servers with commas", item)
+		return "", 0, fmt.Errorf("%.80q is not a hostname or an IP address; separate the servers with commas", item)
 	}
 
 	number, err := strconv.ParseUint(portText, 10, 16)

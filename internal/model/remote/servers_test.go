@@ -37,7 +37,7 @@ func TestParseServersNamesTheMistake(t *testing.T) {
 		"":                  "names no host",
 		"a b":               "separate the servers with commas",
 		"a:9092 b:9092":     "separate the servers with commas",
-		"$(reboot)":         "not a host name",
+		"$(reboot)":         "not a hostname",
 		"a:":                "1 to 65535",
 		"a:65536":           "1 to 65535",
 		"a:9092,a:9093":     "several members on one host",

@@ -24,7 +24,7 @@ const (
 
 func readFromProv(ctx context.Context, host checks.Host, serverName string) (*Snapshot, error) {
 	if !shell.IsPlain(serverName) {
-		return nil, errors.New("zimbra_server_hostname in localconfig.xml is not a host name")
+		return nil, errors.New("zimbra_server_hostname in localconfig.xml is not a hostname")
 	}
 
 	// The accounts are listed without -v, which would print all their attributes, including the password's hash.

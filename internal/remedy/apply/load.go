@@ -100,7 +100,7 @@ func (p Plan) withCautions(sentence shell.Command) shell.Command {
 	}
 
 	if p.hasReadersElsewhere() {
-		sentences = append(sentences, shell.Sentencef("Take one node at a time. A global change needs this on every node with the same role."))
+		sentences = append(sentences, shell.Sentencef("Take one node at a time. A global change needs this on every node with the same component."))
 	}
 	return shell.Join(" ", sentences...)
 }

@@ -21,7 +21,7 @@ const SlowMembers = "A server is timed again only if its first response is slow,
 const (
 	OwnConnections = "A node sees only its own connections, not a firewall between other members. Use fleet to check " +
 		"from every node."
-	Spares = "A member counts as a spare only while its disk, its replication, the paths to it and the services that " +
+	Spares = "A member counts as a standby only while its disk, its replication, the paths to it and the services that " +
 		"a failover needs all work. A waived failure counts too."
 )
 
@@ -35,7 +35,7 @@ const DuplicatePackages = "A package whose name starts with kernel may be instal
 
 // CommunitySize is the limit of the checks that compare a node with the minimum hardware.
 const CommunitySize = "The smaller size of Community Edition applies only to a single server. The nodes of a larger " +
-	"platform need the sizes of their roles in every edition."
+	"platform need the sizes of their components in every edition."
 
 // OwnFloors follows the limits that state the sizes below which a node fails.
 const OwnFloors = "The sizes below which a node fails are carbonio-check's own. They never exceed those in your policy.profiles, " +

@@ -120,7 +120,7 @@ verify_machine() {
     refuse 'Carbonio has been installed since the check'
 
   has /proc/sys/kernel/hostname '^(ubuntu|mail\.example\.com)$' ||
-    refuse_changed /proc/sys/kernel/hostname 'the host name is ubuntu, or already mail.example.com'
+    refuse_changed /proc/sys/kernel/hostname 'the hostname is ubuntu, or already mail.example.com'
 
   has /proc/net/fib_trie '-- 10\.0\.0\.1\n( +/.*\n)*? +/32 host LOCAL' ||
     refuse_changed /proc/net/fib_trie 'the node has the address 10.0.0.1'
