@@ -117,7 +117,9 @@ func checkPageEntry(c *checks.Check, sample string) string {
 }
 
 // isExternalSource reports whether the source is somebody else's document, and not a rule or a default of carbonio-check.
-func isExternalSource(source platform.Source) bool { return strings.HasPrefix(source.Address, "https://") }
+func isExternalSource(source platform.Source) bool {
+	return strings.HasPrefix(source.Address, "https://")
+}
 
 // The reference lists every setting, with its default.
 func TestSettingsPage(t *testing.T) {
