@@ -14,7 +14,7 @@ func (t Topology) DescribeAssumption() string {
 		if len(t.Nodes) == 1 {
 			return "the only name in the list (-i), so assumed to be a single server"
 		}
-		return "the components are unknown; an inventory would add each component's sizes, ports and /opt, and the installer's requirements"
+		return "the roles are unknown; an inventory would add each role's sizes, ports and /opt, and the installer's requirements"
 	}
 
 	switch t.Assumed {
@@ -25,7 +25,7 @@ func (t Topology) DescribeAssumption() string {
 	case assumedSingleServer:
 		return "assumed to be a single server"
 	case assumedNoComponents:
-		return "no inventory was given (-i), so the hosts of this domain in /etc/hosts are assumed to be nodes, with unknown components"
+		return "no inventory was given (-i), so the hosts of this domain in /etc/hosts are assumed to be nodes, with unknown roles"
 	}
 	return t.Assumed
 }

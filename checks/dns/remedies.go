@@ -114,7 +114,7 @@ func (v probingNode) spfRemedy(domain string) checks.Remedy {
 	const publish = "On the DNS server, publish one SPF record that lists every server that sends mail for the domain. "
 
 	if relay := v.relayHost(); relay != "" {
-		return checks.Fixf(publish + "The operator of the relay hostnames the term that allows it.").Then(verifyRemedy("TXT", domain))
+		return checks.Fixf(publish + "The operator of the relay host can tell you the term that allows it.").Then(verifyRemedy("TXT", domain))
 	}
 	if v.setup.server == nil || len(v.sendingAddresses()) == 0 {
 		return exampleSPFRemedy(domain)

@@ -334,7 +334,7 @@ var packagesCheck = &checks.Check{
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe, enabledServicesProbe},
 	Limits: []string{
-		"If the Carbonio release is newer than any that carbonio-check knows, only the main package of each role is required.",
+		"If the Carbonio release is newer than any that carbonio-check knows, only the main package of each component is required.",
 	},
 }
 
