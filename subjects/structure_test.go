@@ -34,7 +34,7 @@ var allowedImports = map[string][]string{
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
 	"fleet":               {"ansible", "report/terminal"},
 	"history":             {"platform", "checks", "runner", "report", "internal/model"},
-	"machine":             {"platform", "checks", "internal/read"},
+	"machine":             {"platform", "checks", "internal/read", "internal/model/support"},
 	"platform":            {"internal/model"},
 	"report":              {"platform", "checks", "runner", "internal/diagnosis", "internal/model", "internal/remedy"},
 	"report/browser":      nil,

@@ -308,7 +308,7 @@ var failureToleranceCheck = &checks.Check{
 	Remedy: checks.Fixf("Start service-discover on the Consul server that is down.").Run("%s", startAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
-		cite.Page(platform.SourceConsulDocs, "docs/concept/consensus", "the quorum is n/2+1"),
+		cite.Page(cite.ConsulManual, "concept/consensus", "the quorum is n/2+1"),
 	},
 	Phases:   healthPhaseList,
 	Probes:   []checks.AnyProbe{agentProbe, replicationProbe, standbyPort.Probe},

@@ -166,7 +166,7 @@ var logSignatures = []logSignature{
 		event:   "Consul gets no UDP replies",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
-		source:      cite.Page(platform.SourceConsulDocs, "docs/reference/architecture/ports", "ports"),
+		source:      cite.Page(cite.ConsulManual, "reference/architecture/ports", "ports"),
 		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
 	{

@@ -17,6 +17,7 @@ const SettingsAddress = "docs/configuration.md"
 // These sources hold facts that the manuals in the package platform lack.
 var (
 	APTManual     = platform.Source{Title: "APT man pages", Address: "https://manpages.debian.org/bookworm/apt/"}
+	ConsulManual  = platform.Source{Title: "Consul documentation", Address: "https://developer.hashicorp.com/consul/docs/"}
 	OpenSSLManual = platform.Source{Title: "OpenSSL man pages", Address: "https://docs.openssl.org/master/"}
 	S3UserGuide   = platform.Source{Title: "Amazon S3 user guide", Address: "https://docs.aws.amazon.com/AmazonS3/latest/userguide/"}
 	ClamAVCode    = platform.Source{Title: "ClamAV source code", Address: "https://github.com/Cisco-Talos/clamav/blob/main/"}
