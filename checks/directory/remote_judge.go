@@ -140,8 +140,11 @@ func (r remoteRun) skipIfOutOfView(finding checks.Finding) checks.Finding {
 
 	topic, needsLogin := loginTopics[finding.Check]
 	isDenied := finding.ErrorCode == checks.CodePermissionDenied
+	// A server may show its links to anybody, so no login would help while it is silent.
+	isOfSilentLinks := finding.Check == replicationLinksCheck && !slices.Contains(cluster.NodeNames(r.responding()), finding.Target)
+
 	switch {
-	case needsLogin && !r.hasLogin():
+	case needsLogin && !r.hasLogin() && !isOfSilentLinks:
 		return skip(topic, "no logins.directory")
 	case len(r.responding())+len(r.vouchedFor()) < len(r.Members) && !isDenied, r.isLoneTypedServer(), len(r.unreadable()) > 0,
 		finding.ErrorCode == checks.CodeTimeout, slices.ContainsFunc(r.responding(), (*serverState).hasFailedQuery):

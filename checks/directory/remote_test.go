@@ -74,6 +74,16 @@ func TestHiddenCSNsPassNoComparison(t *testing.T) {
 	})
 }
 
+func TestLinksOfStoppedServerDoNotLackALogin(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
+		env, _, _ := newTypedPair(t)
+		delete(env.servers, "10.0.0.2:3890")
+
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, checks.Unknown, problemStatuses(findings)["monitor "+secondMaster], checkstest.RenderFindings(findings))
+	})
+}
+
 func TestOpenLinkDoesNotVouchForHungServer(t *testing.T) {
 	server := &serverState{ldapServer: ldapServer{Address: netip.MustParseAddr("10.0.0.2")}}
 	link := replicationLink{Provider: "ldap://10.0.0.2", Connected: true, Phase: "Persist"}
