@@ -79,7 +79,7 @@ func (s packageSystem) carbonioURL(channel string) string {
 // placeholder.
 func (s packageSystem) sampleCarbonioEntry(channel string) checks.Text {
 	if !s.isSupportedRelease() {
-		s.osRelease = "RELEASE"
+		s.osRelease = "OS-RELEASE"
 	}
 
 	if s.usesApt {

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -51,9 +52,13 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 	const target = "S3 connectors"
 
 	droppedTypes := droppedConnectorTypes(scope, scope.Vantage(result.Vantage))
-	if len(droppedTypes) == 0 {
+	switch {
+	case len(droppedTypes) > 0:
+	case support.IsBeyondKnown(scope.Upgrade):
+		return s3ConnectorsCheck.Skip(result, target, "the S3 connector types of Carbonio %s are not known", scope.Upgrade)
+	default:
 		return s3ConnectorsCheck.Skip(result, target,
-			"the upgrade to %s is not known to remove any S3 connector type", scope.Upgrade)
+			"the upgrade to %s does not remove any S3 connector types", scope.Upgrade)
 	}
 
 	connectors, hasData := result.Data()
