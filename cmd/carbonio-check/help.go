@@ -185,11 +185,16 @@ func howToQuery(cluster remote.Cluster, whichServers string) string {
 		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
 }
 
+func howToAddLogin(setting string) string {
+	return "\n\nFrom another machine, some checks need a login. Set " + setting + ` in a configuration (-c); see "Add a login" in docs/configuration.md.`
+}
+
 // howToNameTargets says, by subject, how to name the servers or files that it checks.
 var howToNameTargets = map[string]string{
-	"directory": howToQuery(remote.LDAP, "Name every server."),
+	"directory": howToQuery(remote.LDAP, "Name every server.") + howToAddLogin("logins.directory"),
 	"mesh":      howToNameServers,
-	"postgres":  howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it."),
+	"postgres": howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it.") +
+		howToAddLogin("logins.postgres"),
 	"zookeeper": howToNameServers,
 	"kafka":     howToQuery(remote.Kafka, "One broker is enough."),
 	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
