@@ -93,6 +93,10 @@ func (c clusterState) assessReplicaFreshness(
 		return notReadyForFailover(replication.Message)
 	case c.exceedsFailoverLag(replica, leader):
 		readiness := notReadyForFailover("its lag exceeds maximum_lag_on_failover")
+		if status.isInTransition() {
+			// A PostgreSQL that is starting or stopping reports no WAL position, which only looks like lag.
+			readiness = notReadyForFailover(replication.Message)
+		}
 		readiness.remedy = replication.Remedy
 		return readiness
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
