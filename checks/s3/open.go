@@ -17,11 +17,11 @@ func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) 
 	}
 	accessKey, err := host.Secret(bucket.AccessKey)
 	if err != nil {
-		return nil, byOrigin(bucket, fmt.Errorf("access_key: %w", err), err)
+		return nil, explainMissingKey(bucket, "access_key", bucket.AccessKey, err)
 	}
 	secretKey, err := host.Secret(bucket.SecretKey)
 	if err != nil {
-		return nil, byOrigin(bucket, fmt.Errorf("secret_key: %w", err), err)
+		return nil, explainMissingKey(bucket, "secret_key", bucket.SecretKey, err)
 	}
 
 	caPEM, err := readCAFile(host, bucket)
@@ -39,6 +39,17 @@ func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) 
 		SecretKey: secretKey,
 		Dial:      host.Network.Dial,
 	})
+}
+
+// explainMissingKey returns the error for a key that could not be read, with where the user gives that key.
+func explainMissingKey(bucket platform.Bucket, setting string, key platform.SecretRef, err error) error {
+	switch {
+	case !bucket.IsFromFlags:
+		return fmt.Errorf("%s: %w", setting, err)
+	case key.File != "":
+		return err
+	}
+	return fmt.Errorf("%w; export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-file and --secret-key-file", err)
 }
 
 // readCAFile returns the content of the bucket's ca_file, or nil if none is configured.
