@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -235,8 +236,8 @@ func (r Result) describeUndecidedReads(reads []readEstimate) string {
 		return "too little was measured"
 	}
 
-	if flags := r.suggestLargerLimitFlags(append(unmeasured, unsettled...)); flags != "" {
-		gaps = append(gaps, "run s3bench with "+flags)
+	if advice := r.suggestLongerRun(append(unmeasured, unsettled...)); advice != "" {
+		gaps = append(gaps, advice)
 	}
 	return strings.Join(gaps, "; ")
 }
@@ -258,9 +259,10 @@ func (r Result) listReads(reads []readEstimate) string {
 	return strings.Join(descriptions, " and ")
 }
 
-// suggestLargerLimitFlags returns command-line flags for a longer run, such as "--duration 30s". There is one flag for
-// each limit that ended one of the undecided reads, or that left a write step without a measurement.
-func (r Result) suggestLargerLimitFlags(undecided []readEstimate) string {
+// suggestLongerRun returns advice such as "run s3bench with --bytes 16GiB", or "" if no flag would help. There is one
+// flag for each limit that ended one of the undecided reads, or that left a write step without a measurement.
+// --duration applies to each step, so the advice includes the time of the whole run.
+func (r Result) suggestLongerRun(undecided []readEstimate) string {
 	endedEarly := map[string]bool{}
 	for _, read := range undecided {
 		endedEarly[read.Ended] = true
@@ -272,8 +274,11 @@ func (r Result) suggestLargerLimitFlags(undecided []readEstimate) string {
 	}
 
 	var flags []string
+	var cost string
 	if endedEarly[EndedDurationLimit] {
-		flags = append(flags, "--duration "+max(3*r.Config.Duration, DefaultStepDuration).String())
+		perStep := max(3*r.Config.Duration, DefaultStepDuration)
+		flags = append(flags, "--duration "+perStep.String())
+		cost = ", which can take " + amount.Age(perStep*time.Duration(len(r.Steps))).String() + " in all"
 	}
 	if endedEarly[EndedObjectLimit] {
 		flags = append(flags, fmt.Sprintf("--objects %d", 4*r.Config.Objects))
@@ -281,7 +286,11 @@ func (r Result) suggestLargerLimitFlags(undecided []readEstimate) string {
 	if endedEarly[EndedByteLimit] {
 		flags = append(flags, "--bytes "+strings.ReplaceAll(FormatSize(4*r.Config.Bytes), " ", ""))
 	}
-	return strings.Join(flags, " ")
+
+	if len(flags) == 0 {
+		return ""
+	}
+	return "run s3bench with " + strings.Join(flags, " ") + cost
 }
 
 // formatLimit returns a configured limit without an exponent or trailing zeros.

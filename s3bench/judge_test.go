@@ -364,7 +364,7 @@ func TestUnmeasuredValuesAreAbsent(t *testing.T) {
 	result := ladderResult(readStep(2<<20, 2, 120, 6), unmeasuredStep(4),
 		unsettledStep(readStep(2<<20, 6, 120, 6), EndedDurationLimit))
 	want := "reads of 2 MiB (4 threads) were not measured; reads of 2 MiB (6 threads) need a longer measurement; " +
-		"run s3bench with --duration 30s --bytes 16GiB"
+		"run s3bench with --duration 30s --bytes 16GiB, which can take 1 minute in all"
 	assert.Equal(t, want, result.Verdicts[2].Message)
 
 	var asJSON, asCSV, asTTY, asHTML bytes.Buffer

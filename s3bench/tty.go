@@ -27,6 +27,9 @@ const (
 // maxLeftoversShown limits the undeleted objects that the terminal report lists. The JSON report lists them all.
 const maxLeftoversShown = 16
 
+const belowPolicyFix = "fix: look for a slow network link, a proxy or an overloaded S3 server; " +
+	"the limits are Carbonio's, unless the settings policy.s3_* change them"
+
 // WriteTTY writes a result for a terminal: the verdict, and then a summary of the steps.
 //
 // If term.Verbose is set, tables of percentiles replace the summary. They have the layout of
@@ -37,6 +40,9 @@ func WriteTTY(w io.Writer, result Result, term terminal.Terminal) error {
 
 	page.writeOverallVerdict(result.Verdict, verdictSuffix(result))
 	page.writeCriteria(result)
+	if result.Verdict == VerdictBelowPolicy {
+		page.writeWrapped(2, belowPolicyFix)
+	}
 	page.writeNotesAndLeftovers(result)
 
 	page.WriteNewline()
