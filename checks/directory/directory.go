@@ -453,6 +453,8 @@ var contentsCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{contentsProbe},
 	Limits: []string{
 		"Only masters are compared, not replicas.",
+		"Values are not compared. If two masters change one entry at the same moment, they can keep different values " +
+			"with the same entryCSN.",
 		limits.Sentence("The check is skipped if a master has more than %s entries, needs most of the check's %s to list "+
 			"them, or limits the search results of the login account. Then only directory.csn shows whether the servers "+
 			"have the same latest changes.", maxScannedEntries, contentsProbe.Timeout),
