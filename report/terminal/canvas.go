@@ -12,8 +12,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
-
-	"carbonio-check/internal/x/lazyregexp"
 )
 
 // A Span is a piece of text in one style.
@@ -114,8 +112,20 @@ func Words(text string) []string {
 	return words
 }
 
-// wordPattern matches the first word of a text that does not start with a space.
-var wordPattern = lazyregexp.New("^(?:\"[^\"]*\"|`[^`]*`|[^ ])+")
+// firstWord returns the text up to its first space outside double quotes and backticks.
+func firstWord(text string) string {
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case ' ':
+			return text[:i]
+		case '"', '`':
+			if length := strings.IndexByte(text[i+1:], text[i]); length >= 0 {
+				i += length + 1
+			}
+		}
+	}
+	return text
+}
 
 // splitWords yields each word of the text with the number of spaces before it.
 // If asOneWord is set, everything after the leading spaces counts as one word.
@@ -129,7 +139,7 @@ func splitWords(text string, asOneWord bool) iter.Seq2[int, string] {
 			}
 
 			if !asOneWord {
-				word = wordPattern.FindString(word)
+				word = firstWord(word)
 			}
 			if !yield(spaces, word) {
 				return
