@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
@@ -97,20 +98,24 @@ func (d describer) areAllObservedNodes(nodes []string) bool {
 
 // mentionsName reports whether the text contains the name as whole words. So "mbox12" does not mention "mbox1".
 func mentionsName(text, name string) bool {
-	if !strings.Contains(text, name) {
-		return false
-	}
+	for start := 0; ; start++ {
+		offset := strings.Index(text[start:], name)
+		if offset < 0 {
+			return false
+		}
 
-	nameWords := spaceDelimitedWords(name)
-	hasNoWords := nameWords == "  "
-	return hasNoWords || strings.Contains(spaceDelimitedWords(text), nameWords)
+		start += offset
+		if !isInsideWord(text, start) && !isInsideWord(text, start+len(name)) {
+			return true
+		}
+	}
 }
 
-// spaceDelimitedWords returns the runs of letters and digits in the text, with one space before, between and after
-// them.
-func spaceDelimitedWords(text string) string {
-	words := strings.FieldsFunc(text, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
-	return " " + strings.Join(words, " ") + " "
+// isInsideWord reports whether the text has a letter or a digit on both sides of the position.
+func isInsideWord(text string, position int) bool {
+	before, _ := utf8.DecodeLastRuneInString(text[:position])
+	after, _ := utf8.DecodeRuneInString(text[position:])
+	return unicode.In(before, unicode.Letter, unicode.Digit) && unicode.In(after, unicode.Letter, unicode.Digit)
 }
 
 // formatTargetList returns the targets as "a, b and c".
