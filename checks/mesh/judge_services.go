@@ -209,8 +209,10 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 				WithRemedy(finding.Remedy)
 			finding.MayBeConsequence = true
 
-			// A Patroni that cannot use Consul steps down, and cannot register its new role.
-			finding = finding.CausedBy(fault.Ref(checkid.PostgresUnlocked, instance.node))
+			// A Patroni that cannot use Consul steps down, and cannot register its new role. On a full disk, it keeps
+			// restarting PostgreSQL.
+			finding = finding.CausedBy(
+				fault.Ref(checkid.PostgresUnlocked, instance.node), checks.DataDiskRef(checks.PostgresData, instance.node))
 		}
 		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).
 			CausedBy(checks.PatroniRefs(instance.node)...).

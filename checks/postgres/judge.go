@@ -115,6 +115,10 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 			findings = append(findings, c.skipOutOfReach(member)...)
 		} else {
 			membership := times.WarnIfSlow(c.judgeMembership(member), member, "Patroni")
+			if membership.Status == checks.Warn && member.latestStatus().isInTransition() {
+				// Patroni is slow because it waits for PostgreSQL.
+				membership = addTransitionCauses(membership, member.Node())
+			}
 			findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
 		}
 

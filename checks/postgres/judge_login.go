@@ -159,7 +159,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			Want("a server that accepts logins").
 			WithRemedy(showLog)
 		warning = headline.Mark(warning, "PostgreSQL refuses logins for now", "PostgreSQL accepts logins again")
-		return markPossibleDemotion(warning, node)
+		return addTransitionCauses(warning, node)
 	case refusal.namesHBA():
 		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
 		client := "this node"

@@ -110,16 +110,17 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready, and Patroni reports its state as %q", node, state)
 	}
 	if state != stateCreatingReplica {
-		warning = markPossibleDemotion(warning, node)
+		warning = addTransitionCauses(warning, node)
 	}
 	return warning.Got("%s", state).Want("%s", stateRunning).WithRemedy(showJournalRemedy(node))
 }
 
-// markPossibleDemotion returns the warning that a PostgreSQL is changing its state, as a possible consequence of the
-// node's isolation, or of Consul's outage. Patroni restarts a leader as a replica when it cannot renew the lock.
-func markPossibleDemotion(warning checks.Finding, node string) checks.Finding {
+// addTransitionCauses returns the warning that a PostgreSQL is changing its state, as a possible consequence of the
+// node's isolation, of Consul's outage, or of its disk. Patroni restarts a leader as a replica when it cannot renew the
+// lock, and it keeps restarting a server that crashes on a full disk.
+func addTransitionCauses(warning checks.Finding, node string) checks.Finding {
 	warning.MayBeConsequence = true
-	return warning.CausedBy(checks.PingRef(node), leaderLockCheck.Ref(node))
+	return warning.CausedBy(checks.PingRef(node), leaderLockCheck.Ref(node), dataDiskRef(node))
 }
 
 // judgeStreaming checks that a running replica is on the leader's timeline and streams from it, and then judges its

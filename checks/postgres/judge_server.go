@@ -52,7 +52,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		finding = serverCheck.Warn(result, node, "PostgreSQL on %s is starting or shutting down", node).
 			Got("%s", data.Refusal.Message).
 			WithRemedy(showLog)
-		finding = markPossibleDemotion(finding, node)
+		finding = addTransitionCauses(finding, node)
 	case sqlStateTooManyConnections:
 		finding = serverCheck.Fail(result, node, "PostgreSQL on %s has no free connections", node).
 			Got("%s", data.Refusal.Message).
