@@ -13,7 +13,7 @@ import (
 const (
 	// HostsProblemReversed means that the name precedes the address, as it does in the Carbonio manual's own example.
 	HostsProblemReversed = "reversed"
-	// HostsProblemNotAddress means that neither of the first two words of the line is an IP address.
+	// HostsProblemNotAddress means that the line does not start with an IP address, and is not reversed.
 	HostsProblemNotAddress = "not an address"
 	// HostsProblemNoName means that the line consists of an address alone.
 	HostsProblemNoName = "no name"
@@ -75,10 +75,11 @@ func parseHostsLine(lineNumber int, raw string, fields []string) HostsLine {
 		return line
 	}
 
-	if len(fields) >= 2 {
-		if address, err := netip.ParseAddr(fields[1]); err == nil {
+	// Aliases may stand before the address too. The short name tells such a line from a comment that lacks its "#".
+	for i := 1; i < len(fields) && (i == 1 || strings.EqualFold(fields[1], ShortHostname(fields[0]))); i++ {
+		if address, err := netip.ParseAddr(fields[i]); err == nil {
 			line.Address = address
-			line.Names = slices.Delete(slices.Clone(fields), 1, 2)
+			line.Names = slices.Delete(slices.Clone(fields), i, i+1)
 			line.Problem = HostsProblemReversed
 			return line
 		}

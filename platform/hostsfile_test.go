@@ -129,3 +129,12 @@ func FuzzParseHosts(f *testing.F) {
 		AddressesByHostName(ParseHosts(text))
 	})
 }
+
+func TestParseHostsFindsTheAddressAfterAliases(t *testing.T) {
+	lines := ParseHosts("core.example.com core mail 10.0.0.1\ncore.example.com moved to 10.0.0.1\n")
+
+	require.Equal(t, HostsProblemReversed, lines[0].Problem)
+	require.Equal(t, netip.MustParseAddr("10.0.0.1"), lines[0].Address)
+	require.Equal(t, []string{"core.example.com", "core", "mail"}, lines[0].Names)
+	require.Equal(t, HostsProblemNotAddress, lines[1].Problem)
+}

@@ -33,6 +33,8 @@ var syntaxCheck = &checks.Check{
 		limits.Sentence("At most %s problems of a file are listed. The rest are counted.", maxFindingsPerCheck),
 		"For a file in UTF-16, or with lone carriage returns, the first fix only converts it. Run the check again to " +
 			"correct its lines.",
+		"A line with the name before the address is left to you if it names no node, or if DNS or another line " +
+			"contradicts its address.",
 	},
 }
 

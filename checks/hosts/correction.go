@@ -54,6 +54,11 @@ type edit struct {
 
 func (e edit) isAddition() bool { return e.line.Line == 0 }
 
+// isSwap reports whether the edit puts the address of a reversed line first, without choosing another one.
+func (e edit) isSwap() bool {
+	return e.line.Problem == platform.HostsProblemReversed && e.line.Address == e.entry.address
+}
+
 // subjects returns what another edit could conflict with: the line's entry, and the names whose addresses change.
 func (e edit) subjects() []string {
 	var subjects []string

@@ -260,11 +260,53 @@ func (f nodeHostsFile) correctIgnoredLine(line platform.HostsLine, entry hostsEn
 		return "no such line", commentOut(checks.Fixf("Comment out this unnecessary line in /etc/hosts."), line)
 	}
 
-	if address := f.scope.Identity(name).Address; address.IsValid() {
+	actual := f.interfaceAddresses[strings.ToLower(name)]
+	if address := f.scope.Identity(name).Address; address.IsValid() && !slices.Contains(actual, entry.address) {
 		entry.address = address
 	}
-	if actual := f.interfaceAddresses[strings.ToLower(name)]; len(actual) > 0 && !slices.Contains(actual, entry.address) {
+	if len(actual) > 0 && !slices.Contains(actual, entry.address) {
 		return entry.String(), advise(manualEditRemedy(line))
 	}
 	return entry.String(), f.replaceNodeLine(line, entry)
+}
+
+// correctReversedLine is like correctIgnoredLine for a line that has the name before the address. The address is the
+// user's own, so it needs no confirmation. If another source contradicts it, a person decides.
+func (f nodeHostsFile) correctReversedLine(line platform.HostsLine) (want string, c correction) {
+	entry := f.newEntry(line.Address, line.Names...)
+	if question := f.findContradiction(entry.names[0], line); question != nil {
+		return expectedLineFormat, advise(question.Then(checks.Fixf("Then correct /etc/hosts, and put the address first on each line.")))
+	}
+	return f.correctIgnoredLine(line, entry)
+}
+
+// findContradiction returns what a person must find out before a node's reversed line takes effect, or nil. It also
+// returns nil if the node's own interfaces show that the address is wrong, because that leaves no question.
+func (f nodeHostsFile) findContradiction(name string, line platform.HostsLine) checks.Remedy {
+	actual := f.interfaceAddresses[strings.ToLower(name)]
+	if !f.isNodeName(name) || !isNonLoopbackIPv4Line(line) || len(actual) > 0 && !slices.Contains(actual, line.Address) {
+		return nil
+	}
+
+	askForAddress := func(other netip.Addr) checks.Remedy {
+		return checks.Fixf("Find out whether %s has the address %s or %s.", name, line.Address, other)
+	}
+	if identity := f.scope.Identity(name); identity.IsConfirmed {
+		if identity.Address == line.Address {
+			return nil
+		}
+		return askForAddress(identity.Address)
+	}
+
+	for _, other := range slices.Concat(f.lookup(name), f.malformedByName[normalizeName(name)]) {
+		if isNonLoopbackIPv4Line(other) && other.Address != line.Address {
+			return askForAddress(other.Address)
+		}
+	}
+	for _, other := range f.reversedByAddress[line.Address] {
+		if !lineHasName(other, name) {
+			return checks.Fixf("Find out whether %s belongs to %s or %s.", line.Address, name, truncateText(other.Names[0]))
+		}
+	}
+	return nil
 }

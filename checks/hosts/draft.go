@@ -28,7 +28,7 @@ type change struct {
 	// neededBy lists the findings that a report shows, and that the change helps to fix.
 	neededBy       []checks.FindingRef
 	renamesMachine bool
-	// addresses are the addresses that it gives to nodes.
+	// addresses are the addresses that it gives to nodes. The one that a reversed line already has is not among them.
 	addresses []checks.NodeAddress
 	// isHarmless is set if that holds for all its edits; see [edit].
 	isHarmless bool

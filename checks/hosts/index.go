@@ -17,6 +17,8 @@ type hostsIndex struct {
 	linesByName map[string][]platform.HostsLine
 	// malformedByName maps a normalized name to the malformed lines on which it appears.
 	malformedByName map[string][]platform.HostsLine
+	// reversedByAddress maps an address to the lines on which it stands after the name.
+	reversedByAddress map[netip.Addr][]platform.HostsLine
 	// firstLineByAddress maps an address to the first line on which the system finds it.
 	firstLineByAddress map[netip.Addr]platform.HostsLine
 	// hasNoDuplicates is set once the file has been found free of duplicate names and addresses, so that the identical
@@ -47,6 +49,7 @@ func newHostsIndex(content string, names nodeNameIndex) *hostsIndex {
 		lines:              platform.ParseHosts(content),
 		linesByName:        map[string][]platform.HostsLine{},
 		malformedByName:    map[string][]platform.HostsLine{},
+		reversedByAddress:  map[netip.Addr][]platform.HostsLine{},
 		firstLineByAddress: map[netip.Addr]platform.HostsLine{},
 	}
 
@@ -56,6 +59,9 @@ func newHostsIndex(content string, names nodeNameIndex) *hostsIndex {
 			if _, found := index.firstLineByAddress[line.Address]; !found {
 				index.firstLineByAddress[line.Address] = line
 			}
+		}
+		if line.Problem == platform.HostsProblemReversed {
+			index.reversedByAddress[line.Address] = append(index.reversedByAddress[line.Address], line)
 		}
 		if line.Problem != "" {
 			line.Names = visibleFields(line)

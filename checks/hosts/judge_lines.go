@@ -44,6 +44,9 @@ var syntaxProblemFormats = map[string]string{
 	platform.HostsProblemBadName:    "line %s of /etc/hosts has an invalid hostname, which cannot be resolved",
 }
 
+// expectedLineFormat is the evidence for a malformed line whose right text is unknown.
+const expectedLineFormat = "the address, followed by the full name and the short name"
+
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
 // to name a machine, as when the name comes before the address. Any other malformed line may be a comment that lacks
 // its "#", so it gets only a warning.
@@ -52,11 +55,11 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 		return finding
 	}
 
-	want := "the address, followed by the full name and the short name"
+	want := expectedLineFormat
 	c := advise(manualEditRemedy(line))
 	switch line.Problem {
 	case platform.HostsProblemReversed:
-		want, c = f.correctIgnoredLine(line, f.newEntry(line.Address, line.Names...))
+		want, c = f.correctReversedLine(line)
 	case platform.HostsProblemBadName:
 		want = "names that contain only letters, digits, hyphens and dots, and do not end with a dot"
 	}

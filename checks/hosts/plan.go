@@ -151,7 +151,9 @@ func (f nodeHostsFile) newChange(problem checks.FindingRef, c correction) change
 	next := change{subjects: []string{problem.String()}, renamesMachine: c.renamesMachine, isHarmless: !c.renamesMachine}
 	for _, e := range c.edits {
 		next.subjects = append(next.subjects, e.subjects()...)
-		next.addresses = append(next.addresses, f.nodeAddresses(e.entry)...)
+		if !e.isSwap() {
+			next.addresses = append(next.addresses, f.nodeAddresses(e.entry)...)
+		}
 		next.isHarmless = next.isHarmless && e.isHarmless
 	}
 	return next

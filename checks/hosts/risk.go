@@ -32,10 +32,12 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 
 	addresses := f.nodeAddresses(e.entry)
 	for _, written := range addresses {
-		identity := f.scope.Identity(written.Node)
+		identity, node := f.scope.Identity(written.Node), f.scope.Node(written.Node)
 		switch {
 		case identity.Conflict != "" && !e.isAddition():
 			return safecmd.SettleFirst(written.Node)
+		case e.isSwap() && node.HasGuessedAddress() && node.Address == written.Address:
+			// The user has written the same address in the inventory.
 		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && f.isReachedToday(written.Node):
 			// Behind NAT, a peer's own address may be out of this node's reach.
 			return fmt.Sprintf("Make the following change only if this node reaches %s at %s.", written.Node, written.Address)

@@ -25,3 +25,18 @@ func TestTheFormerNameIsNoNeighbour(t *testing.T) {
 		assert.Len(t, topologyFromHostsFile(host, "mail.example.com", nil, platform.ParseHosts(content)).Nodes, want, content)
 	}
 }
+
+func TestTheHostsOfReversedLinesAreNodesWithoutAnAddress(t *testing.T) {
+	host := checks.Host{Machine: checkstest.FakeMachine{}}
+	lines := platform.ParseHosts("core.example.com 10.0.0.1\nvideo.example.com 10.0.0.3\nnas.example.net 10.0.0.4\n" +
+		"mbox.example.com 10.0.0.12\n10.0.0.2 mbox.example.com\n")
+
+	assert.Equal(t, []platform.Node{
+		{Name: "core.example.com"},
+		{Name: "mbox.example.com", Address: netip.MustParseAddr("10.0.0.2"), AddressFrom: "/etc/hosts"},
+		{Name: "video.example.com"},
+	}, topologyFromHostsFile(host, "core.example.com", nil, lines).Nodes)
+
+	installed := []platform.Component{platform.ComponentMTA}
+	assert.Len(t, topologyFromHostsFile(host, "core.example.com", installed, lines).Nodes, 2)
+}
