@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"carbonio-check/internal/remedy/script"
 	"carbonio-check/internal/x/xslices"
@@ -41,7 +42,8 @@ func WriteScript(w io.Writer, report Report) error {
 	}
 
 	for _, entry := range report.overview().entries() {
-		problem := withCheckTag(describer.summarizeEntry(entry), entry.lines[0].check)
+		left := rules.withoutFixedLines(entry)
+		problem := withCheckTag(describer.summarizeEntry(left), left.lines[0].check)
 		addManualPart(&fixes, problem, xslices.Map(entry.resultsToFix(), func(result Result) dividedRemedy {
 			return rules.divide(result, result.Steps)
 		}))
@@ -49,10 +51,26 @@ func WriteScript(w io.Writer, report Report) error {
 	return fixes.Write(w)
 }
 
+// withoutFixedLines returns the entry with only those lines in its headline that the file leaves to a person. If there
+// are none, it returns the entry as it is.
+func (a automator) withoutFixedLines(entry *problemEntry) *problemEntry {
+	isLeft := func(result Result) bool { return !a.divide(result, result.Steps).solvesProblem() }
+
+	left := *entry
+	left.lines = xslices.Filter(entry.lines, func(line *entryLine) bool { return slices.ContainsFunc(line.results, isLeft) })
+	if len(left.lines) == 0 {
+		return entry
+	}
+	return &left
+}
+
+// solvesProblem reports whether the automated steps are enough.
+func (r dividedRemedy) solvesProblem() bool { return len(r.automated) > 0 && !r.needsPerson }
+
 // addManualPart adds what the script leaves of a problem: the problem itself, or only the steps that follow its own.
 func addManualPart(fixes *script.Script, problem string, remedies []dividedRemedy) {
 	for _, remedy := range remedies {
-		if len(remedy.automated) > 0 && !remedy.needsPerson {
+		if remedy.solvesProblem() {
 			for _, step := range remedy.manual {
 				fixes.AddFollowUp(step)
 			}
