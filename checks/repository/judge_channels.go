@@ -46,9 +46,17 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			Want("the RELEASE channel")
 
 	case slices.Contains(channels, channelRelease):
-		return channelCheck.Pass(n, entry.String(), "the node uses the RELEASE channel")
+		return n.passChannel(entry, channelRelease)
 	}
 	return channelCheck.Skip(n, entry.String(), "the repository URL does not include a channel").Got("%s", urls)
+}
+
+// passChannel returns the pass for an entry with the right channel. It speaks for the node only if that has no other.
+func (n nodeSources) passChannel(entry repoEntry, channel string) checks.Finding {
+	if len(n.channelsInUse()) > 1 {
+		return channelCheck.Pass(n, entry.String(), "the entry at %s is set to the %s channel", entry, strings.ToUpper(channel))
+	}
+	return channelCheck.Pass(n, entry.String(), "the node uses the %s channel", strings.ToUpper(channel))
 }
 
 // leaveRCRemedy returns the remedy that changes an entry from the RC channel to RELEASE. It has no command while another
@@ -156,7 +164,7 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 			nodesWithChannel++
 			allChannels = append(allChannels, channels...)
 
-			label := listNames(channels)
+			label := listInSentence(channels)
 			nodesByChannel[label] = append(nodesByChannel[label], node.Vantage)
 		}
 	}
@@ -180,19 +188,27 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 
 	case len(labels) == 1 && len(unobserved) > 0:
 		finding = mixedChannelsCheck.Unknown(basis, allNodesTarget,
-			"%d nodes use the same channel (%s), but the other nodes could not be checked", nodesWithChannel, labels[0]).
+			"%d nodes use the same %s (%s), but the other nodes could not be checked", nodesWithChannel, channelNoun(labels[0]), labels[0]).
 			WithEvidence("unseen", "%s", listNames(unobserved)).
 			CausedBy(unreachableRefs...)
 
 	case len(labels) == 1:
 		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
-			"%s %s use the same channel (%s)",
-			checks.Amount(english.All(nodesWithChannel)), pernode.Qualify(scope, "nodes"), labels[0])
+			"%s %s use the same %s (%s)",
+			checks.Amount(english.All(nodesWithChannel)), pernode.Qualify(scope, "nodes"), channelNoun(labels[0]), labels[0])
 
 	default:
 		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
 	}
 	return []checks.Finding{finding}
+}
+
+// channelNoun returns "channel" or "channels", to go with a label that lists the channels of a node.
+func channelNoun(label string) string {
+	if strings.Contains(label, " and ") {
+		return "channels"
+	}
+	return "channel"
 }
 
 // expectedNodeNames returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes,
@@ -219,16 +235,16 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	})
 
 	evidence := xslices.Map(labels, func(label string) string {
-		return "the " + label + " channel on " + listNames(nodesByChannel[label])
+		return "the " + label + " " + channelNoun(label) + " on " + listNames(nodesByChannel[label])
 	})
 	outliers := xslices.Map(labels[1:], func(label string) string {
 		nodes := nodesByChannel[label]
-		return fmt.Sprintf("%s %s Carbonio's %s channel",
-			listInSentence(nodes), english.ByCount(len(nodes), "uses", "use"), label)
+		return fmt.Sprintf("%s %s Carbonio's %s %s",
+			listInSentence(nodes), english.ByCount(len(nodes), "uses", "use"), label, channelNoun(label))
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"%s, while the rest of the platform uses the %s channel", english.List(outliers), labels[0]).
+		"%s, while the rest of the platform uses the %s %s", english.List(outliers), labels[0], channelNoun(labels[0])).
 		Got("%s", multiline.Join(evidence)).
 		Want("the same channel on all nodes")
 }
