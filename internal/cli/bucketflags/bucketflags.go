@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks/s3"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -78,12 +79,26 @@ func (f Flags) describedBucket() platform.Bucket {
 	}
 }
 
+// uuidPattern matches the ID by which Carbonio, and so its manual, names an S3 connector.
+var uuidPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+
+// connectorIDMessage answers a connector's ID in --bucket. The manual of Carbonio 26.9 documents the second command,
+// and does not say whether the first one still exists.
+const connectorIDMessage = `--bucket takes a bucket's name, but this looks like the ID of one of Carbonio's S3 connectors.
+To test that connector, run this as root on an installed mailstore:
+  su - zextras -c 'carbonio core testS3Connection %[1]s'
+If Carbonio 26.9 or later does not know that command, run:
+  su - zextras -c 'carbonio powerstore s3Connector test %[1]s'
+On that node, "carbonio-check s3" without --bucket tests Carbonio's connectors too`
+
 // findConfigured returns the one configured bucket that matches --bucket. Without that flag, all buckets match.
 func (f Flags) findConfigured(configured []platform.Bucket, configName string) (platform.Bucket, error) {
 	matches := xslices.Filter(configured, func(b platform.Bucket) bool { return f.Name == "" || b.Bucket == f.Name })
 	names := strings.Join(xslices.Map(configured, func(b platform.Bucket) string { return b.Bucket }), ", ")
 
 	switch {
+	case len(matches) == 0 && uuidPattern.MatchString(f.Name):
+		return platform.Bucket{}, fmt.Errorf(connectorIDMessage, f.Name)
 	case len(configured) == 0:
 		return platform.Bucket{}, errors.New(
 			"no bucket is selected; use -c with a configuration that has an s3 list, or use --endpoint and --bucket")
