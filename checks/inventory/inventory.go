@@ -7,6 +7,7 @@ package inventory
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
@@ -38,7 +39,7 @@ var secretFilesProbe = &checks.Probe[inventoryParams, secretFilesData]{
 var inventoryProbes = []checks.AnyProbe{secretFilesProbe}
 
 var groupsCheck = &checks.Check{
-	ID:       "inventory.groups",
+	ID:       checkid.InventoryGroups,
 	Title:    "The inventory declares every group that Carbonio's installer needs",
 	Headline: checks.Headline{Problem: "the inventory's groups are wrong", Repair: "the inventory's groups are correct"},
 	Why: "Carbonio's installer stops if a group is not declared, and installs nothing on the hosts of a misspelled " +

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/groupnames"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -94,10 +95,7 @@ func newLinter(scope checks.Scope, basis checks.Basis) *linter {
 	for _, node := range scope.Topology.Nodes {
 		l.hasComponent[strings.ToLower(node.Name)] = len(node.Components) > 0
 	}
-	l.missingGroups = xslices.Filter(carbonioGroups, func(name string) bool {
-		_, declared := l.inventory.Group(name)
-		return !declared
-	})
+	l.missingGroups = groupnames.Missing(l.inventory)
 
 	l.isFreshInstall = !slices.ContainsFunc(scope.Vantages, func(v checks.Vantage) bool {
 		return v.Phase == checks.Health

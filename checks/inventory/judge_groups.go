@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/groupnames"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -17,16 +19,7 @@ import (
 )
 
 // carbonioGroups lists the names of all inventory groups that the Carbonio playbooks know.
-var carbonioGroups = func() []string {
-	var names []string
-	for _, info := range platform.Components {
-		names = append(names, string(info.Component))
-	}
-	return names
-}()
-
-// maxGroupNameLength is the length above which an unknown group's name is not examined for typos.
-const maxGroupNameLength = 64
+var carbonioGroups = groupnames.All()
 
 // isStandardInstallGroup reports whether the playbook for a standard (non-redundant) installation reads the group.
 // The inventory must declare every such group.
@@ -71,14 +64,10 @@ func (l *linter) judgeGroups() {
 				Run("%s", fix.RepairEncoding{Path: file, Problem: mark}.Command())))
 	}
 
-	misspellings := map[string]string{}
+	misspellings := groupnames.FindLookalikes(l.inventory)
+	named := slices.AppendSeq(slices.Clone(carbonioGroups), maps.Values(misspellings))
 	for _, group := range l.inventory.Groups {
-		if slices.Contains(carbonioGroups, group.Name) || len(group.Name) > maxGroupNameLength {
-			continue
-		}
-		if intended := platform.NearestWord(group.Name, l.missingGroups); intended != "" && misspellings[intended] == "" {
-			misspellings[intended] = group.Name
-		} else {
+		if !slices.Contains(named, group.Name) && len(group.Name) <= groupnames.MaxLength {
 			l.judgeCustomGroup(group)
 		}
 	}

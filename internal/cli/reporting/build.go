@@ -23,6 +23,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	dropNeedForTestAccount(record, judgement.Services)
 
 	header := buildReportHeader(record, configPaths)
+	header.Notes = append(noteLookalikeGroups(record.Scope.Topology.Inventory, judgement.Findings), header.Notes...)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
 	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
