@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -27,15 +28,29 @@ func (p *terminalPage) drawReminders(report Report) {
 
 		if p.isVerbose || draft.RowCount(draft.Width()) <= maxReminderRows || i == len(versions)-1 {
 			p.drawVerdictLimit(text)
+			p.drawDecidingCommand(report)
 			return
 		}
+	}
+}
+
+func (p *terminalPage) drawDecidingCommand(report Report) {
+	const indent = len("  ! ")
+
+	if command := report.decidingCommand(); command != "" {
+		p.WriteLine(indent, plainSpan("To decide, run:"))
+		p.drawLines(indent+2, fixtext.Block{Kind: fixtext.Run, Lines: []string{command}})
 	}
 }
 
 // describeReminders returns ever shorter wordings of the reminders. The hints go first, then the reasons, and last the names.
 func describeReminders(report Report) []string {
 	reminders := slices.Clone(report.Run.Reminders)
-	if len(reminders) == 0 || report.Verdict == runner.VerdictNothingChecked {
+	if report.Verdict == runner.VerdictNothingChecked {
+		// The undecided checks stand first. They may be the reason why nothing was checked.
+		reminders = reminders[:min(len(report.undecided), len(reminders))]
+	}
+	if len(reminders) == 0 {
 		return nil
 	}
 

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -33,6 +34,7 @@ type Report struct {
 	Findings []Result            `json:"findings"`
 
 	acceptedOutages []incident.Incident
+	undecided       []undecidedCheck
 	options         Options
 	facts           map[string]string // the lines of facts, by subject
 	metricDocs      map[string]string // the description of each measured metric, by name
@@ -137,6 +139,8 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	report.Run.Nodes = len(nodes)
 	if !report.isOutagesRun() {
 		report.facts = sanitizeSummaries(judgement.Summaries)
+		report.undecided = findUndecidedChecks(run, judgement.Findings)
+		report.Run.Reminders = append(xslices.Map(report.undecided, undecidedCheck.reminder), report.Run.Reminders...)
 	}
 
 	modules := map[string]*checks.Module{}

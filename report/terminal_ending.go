@@ -153,7 +153,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	if !report.options.ShowsOnlyProblems {
 		p.drawReminders(report)
 	}
-	if report.Verdict == runner.VerdictNothingChecked {
+	if report.Verdict == runner.VerdictNothingChecked && len(report.undecided) == 0 {
 		p.drawHowToCheckSomething(report)
 		p.drawRemoteExamples()
 	}

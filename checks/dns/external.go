@@ -23,6 +23,9 @@ import (
 // externalQueryTimeout limits the time that a resolver without access to the Internet adds to a run.
 const externalQueryTimeout = 3 * time.Second
 
+// needForExternalNamesIsOpen qualifies a pass in a run without network.outbound.
+const needForExternalNamesIsOpen = "this run cannot tell whether they are needed"
+
 // externalQuestions are in two unrelated zones, so that an outage of one zone is not blamed on the resolver.
 var externalQuestions = []dnsQuestion{{"A", packageRepositoryHostname}, {"A", platform.PublicMailExchanger}}
 
@@ -122,7 +125,11 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group).Shows(doubt)
 	default:
 		responds.Message = checks.Textf("%s, but external names do not resolve", responds.Message)
+		if !scope.IsSelected(checks.NetworkOutboundID) {
+			responds.Message = checks.Textf("%s; %s", responds.Message, needForExternalNamesIsOpen)
+		}
 	}
+	responds.Marks.SetDecidingChecks(checks.NetworkOutboundID)
 	return []checks.Finding{responds, group}
 }
 

@@ -232,10 +232,14 @@ func (j trafficJudge) findRefusedNodes() []netip.Addr {
 }
 
 // isRefusedBySigningPort reports whether a hop fails because the port at which mail is signed admits only mynetworks
-// (carbonio-mta: postfix_master.cf.in). If that port refuses the greeting, amavis does not name it.
+// (carbonio-mta: postfix_master.cf.in).
 func (j trafficJudge) isRefusedBySigningPort(hop failingHop) bool {
-	isRefused := hop.IsFromSigningPort(hop.reason) || hop.role == roleFilter && strings.Contains(hop.reason, "Client host rejected")
-	return isRefused && j.failsForMynetworks(ipv4Loopback)
+	return hop.mayBeRefusedBySigningPort() && j.failsForMynetworks(ipv4Loopback)
+}
+
+// mayBeRefusedBySigningPort reports whether the reply fits that port. If it refuses the greeting, amavis does not name it.
+func (h failingHop) mayBeRefusedBySigningPort() bool {
+	return h.IsFromSigningPort(h.reason) || h.role == roleFilter && strings.Contains(h.reason, "Client host rejected")
 }
 
 // failsForMynetworks reports whether mail.relay fails because mynetworks lacks a client.

@@ -77,6 +77,11 @@ func judgeTrustedClients(basis checks.ProbeResult[postfixlog.Site, mynetworksDat
 		finding.MayBeConsequence = true
 	}
 
+	if isMissing || len(data.Networks) > 0 && data.Networks.Includes(ipv4Loopback) == cluster.No {
+		// That check finds the address from which webmail sends.
+		finding.Marks.SetDecidingChecks(mailstoreCheck.ID)
+	}
+
 	switch now := (mark.Attempts{gatewayExclusion: basis.At}); {
 	case data.GatewaySenders >= minGatewaySenders:
 		finding.Marks.AddFailures(now)

@@ -95,6 +95,7 @@ func judgeQueue(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, q
 	}
 	if slices.ContainsFunc(queue.progress.Groups, queue.waitsForRepair) {
 		finding.Marks.Add(mark.HasWaitingMail)
+		finding.Marks.SetDecidingChecks(trafficCheck.ID)
 	}
 
 	isForOwnHop := func(group deferralGroup) bool { return queue.roleOf(group) != roleOutside }

@@ -108,6 +108,11 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 	default:
 		finding = judge.judgeCounts(result, queue)
 	}
+
+	// One such refusal is a failure if these checks find its cause in mynetworks.
+	if slices.ContainsFunc(judge.streaks, func(failures failureStreak) bool { return failures.failingHop().mayBeRefusedBySigningPort() }) {
+		finding.Marks.SetDecidingChecks(openRelayCheck.ID, mailstoreCheck.ID)
+	}
 	return markWaitingMail(finding, all).Shows(judge.findEvidence(all, finding.Effects)...)
 }
 

@@ -161,7 +161,12 @@ func (v *probingNode) judgeGateway(observations checks.Observations, outbound []
 		return []checks.Finding{gatewayCheck.Unknown(basis, v.Node,
 			"%s has no working IPv4 default route, and a service that may require one could not be tested", v.Node)}
 	}
-	return []checks.Finding{judgeUnneededOrWorkingRoute(basis, v.Node, route)}
+
+	finding := judgeUnneededOrWorkingRoute(basis, v.Node, route)
+	if route.IsMissing || route.GatewayIsSilent {
+		finding.Marks.SetDecidingChecks(checks.NetworkOutboundID)
+	}
+	return []checks.Finding{finding}
 }
 
 // hasUntestedService reports whether the probe of an outside service failed, and its finding is not waived.

@@ -41,6 +41,11 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, clu
 		conclusions = append(conclusions,
 			clustersSettledCheck.Skip(checks.Inferred(""), clustersTarget, "a single server has no clusters"))
 	}
+
+	// A run of only this subject lacks those checks.
+	for i := range conclusions {
+		conclusions[i].Marks.SetDecidingChecks(checks.ClusterTransitionCheckIDs...)
+	}
 	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses, findings, clusters))
 }
 

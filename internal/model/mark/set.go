@@ -21,6 +21,7 @@ type content struct {
 	reading  any
 
 	prerequisites   []string
+	decidingChecks  []string
 	verboseEvidence []string
 	plainMessage    string
 	certificate     string
@@ -92,6 +93,12 @@ func (s Set) Reminder() *Reminder { return s.read().reminder }
 
 // SetReminder sets what is left to check.
 func (s *Set) SetReminder(reminder Reminder) { s.detach().reminder = &reminder }
+
+// DecidingChecks returns nil unless the finding's check may fail in a run that has these checks too.
+func (s Set) DecidingChecks() []string { return s.read().decidingChecks }
+
+// SetDecidingChecks sets the IDs of those checks.
+func (s *Set) SetDecidingChecks(checkIDs ...string) { s.detach().decidingChecks = checkIDs }
 
 // FormerNames returns the findings as which earlier releases reported the same fault. Their waivers cover this finding.
 func (s Set) FormerNames() []Name { return s.read().formerNames }
