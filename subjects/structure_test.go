@@ -29,6 +29,7 @@ var allowedImports = map[string][]string{
 	"cmd":                 everyPackage,
 	"discovery":           forSubjects,
 	"fixtures":            append([]string{"machine", "s3bench", "runner"}, forSubjects...),
+	"fixtures/alone":      append([]string{"report", "runner", "internal/diagnosis/judged"}, forSubjects...),
 	"fixtures/demo":       append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/manual":     {"checks/checkstest", "report"},
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
