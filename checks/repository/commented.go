@@ -67,7 +67,7 @@ func (n nodeSources) wouldWork(entry repoEntry) bool {
 		key, isRecorded := n.findKeyFile(path)
 		return isRecorded && !key.Missing
 	})
-	return hasKey && n.channel.fits(entry) && slices.Equal(entry.Suites, []string{n.osRelease})
+	return hasKey && n.channel.fits(entry) && !n.isMisplaced(entry) && slices.Equal(entry.Suites, []string{n.osRelease})
 }
 
 func uncommentLine(file, raw string) substitution {

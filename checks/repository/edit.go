@@ -38,6 +38,8 @@ type substitution struct {
 	resultPattern string
 	// recordedText holds the lines from which the edits are shown. It is empty if they were not recorded.
 	recordedText string
+	// onlyBeforeInstallation keeps the script and the playbook from applying the substitution to an installed node.
+	onlyBeforeInstallation bool
 }
 
 // Writes implements [checks.FileAction].
@@ -92,6 +94,8 @@ func (s substitution) Automation() checks.Automation {
 		Tasks:    []checks.Task{fix.ReplaceTask(s.taskName, s.path, pythonPattern(s.pattern), replacement)},
 		Edits:    s.edits(),
 		DoneTest: safecmd.IsUnchangedBySed(s.path, s.sedScript()),
+
+		OnlyBeforeInstallation: s.onlyBeforeInstallation,
 	}
 	if s.resultPattern != "" {
 		automation.Preconditions = []checks.Precondition{{
@@ -165,9 +169,9 @@ func replaceLine(file, raw, newLine string) substitution {
 	}
 
 	pattern, replacement := linePattern(raw), newLine+`\1`
-	if widened := withEitherChannel(pattern); widened != pattern && strings.Contains(newLine, rcLocation) {
+	if widened := withEitherChannel(pattern); widened != pattern && channelLocationPattern.MatchString(newLine) {
 		pattern = widened
-		replacement = strings.Replace(newLine, rcLocation, `repo.zextras.io/\1/`, 1) + `\2`
+		replacement = strings.Replace(newLine, channelLocationPattern.FindString(newLine), `repo.zextras.io/\1/`, 1) + `\2`
 	}
 
 	return substitution{
@@ -180,13 +184,20 @@ func replaceLine(file, raw, newLine string) substitution {
 	}
 }
 
-// rcLocation is the host and path of Carbonio's channel of release candidates.
-const rcLocation = "repo.zextras.io/rc/"
+// channelLocationRegexp matches the host and path of Carbonio's two channels. Its group is the channel.
+const channelLocationRegexp = `repo\.zextras\.io/(rc|release)/`
 
-// withEitherChannel returns a pattern that still matches an RC entry after another remedy has changed its channel.
+var channelLocationPattern = lazyregexp.New(channelLocationRegexp)
+
+// withEitherChannel returns a pattern that still matches a Carbonio entry after another remedy has changed its channel.
 // If the pattern is for such an entry, it gains one group.
 func withEitherChannel(pattern string) string {
-	return strings.Replace(pattern, textPattern(rcLocation), `repo\.zextras\.io/(rc|release)/`, 1)
+	for _, channel := range []string{channelRC, channelRelease} {
+		if location := textPattern("repo.zextras.io/" + channel + "/"); strings.Contains(pattern, location) {
+			return strings.Replace(pattern, location, channelLocationRegexp, 1)
+		}
+	}
+	return pattern
 }
 
 // replaceSuite returns the action that changes the suite in the one-line entries for the same URL and suite as entry.
@@ -200,7 +211,7 @@ func replaceSuite(entry repoEntry, suite string) substitution {
 		path:          entry.File,
 		pattern:       `(` + url + `\s+)` + textPattern(entry.Suites[0]) + `(\s)`,
 		replacement:   `\1` + suite + `\2`,
-		resultPattern: url + `\s+` + textPattern(suite),
+		resultPattern: withEitherChannel(url) + `\s+` + textPattern(suite),
 	}
 }
 
@@ -263,7 +274,7 @@ func (n nodeSources) replaceURLSegment(entry repoEntry, oldSegment, newSegment s
 				path:          entry.File,
 				pattern:       textPattern(oldPath) + `\b`,
 				replacement:   newPath,
-				resultPattern: textPattern(newPath),
+				resultPattern: withEitherChannel(textPattern(newPath)),
 			}
 		}
 	}

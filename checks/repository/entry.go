@@ -143,6 +143,14 @@ const (
 	channelUnnamed = "unnamed"
 )
 
+// channelTitle returns a channel's name for a sentence. Carbonio's manual writes its two channels in capitals.
+func channelTitle(channel string) string {
+	if channel == channelRelease || channel == channelRC {
+		return strings.ToUpper(channel)
+	}
+	return channel
+}
+
 // channels returns the distinct channels of the entry's URLs, sorted. A URL without a channel contributes "".
 func (e repoEntry) channels() []string {
 	var channels []string

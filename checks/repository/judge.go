@@ -39,8 +39,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for _, node := range nodes {
 		findings = append(findings, findingsByNode[node.Vantage]...)
 	}
-	findings = slices.Concat(findings, downloadFindings, compareChannels(scope, nodes))
-	return addPlaybookURLFailures(scope, nodes, findings), nil
+	findings = slices.Concat(findings, downloadFindings, compareChannels(scope, channel, nodes))
+	findings = addPlaybookURLFailures(scope, nodes, findings)
+	attributeToUnexpectedChannels(channel, nodes, findings)
+	return findings, nil
 }
 
 // judgeNode returns the findings of every check for one node.
@@ -63,13 +65,16 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	}
 
 	nonEmptyFiles := xslices.Filter(n.carbonioFiles, func(file parsedFile) bool { return file.Text != "" })
-	findings := slices.Concat(
+	fileFindings := slices.Concat(
 		judgeEachOrFallback(n.carbonioFiles, n.judgeFile, n.judgeMissingFile()),
 		judgeEachOrFallback(nonEmptyFiles, n.judgeSyntax, n.noCarbonioEntryFinding(syntaxCheck)),
+	)
+	findings := slices.Concat(
+		fileFindings,
 		n.judgeNonCarbonioFiles(),
 		n.judgeManagerConfig(),
 		n.judgeSuites(),
-		judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck)),
+		n.judgeChannels(fileFindings),
 		n.judgeKeys(),
 		[]checks.Finding{n.judgePGDG(), n.withChannels(n.judgeMixedEntries())},
 	)

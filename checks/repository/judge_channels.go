@@ -21,7 +21,15 @@ import (
 // allNodesTarget is the target of a finding about all nodes together.
 const allNodesTarget = "all nodes"
 
-// judgeChannel returns the finding on whether a Carbonio entry uses the release channel.
+// judgeChannels returns the findings of the check "repository.channel". The argument holds those on the node's files.
+func (n nodeSources) judgeChannels(fileFindings []checks.Finding) []checks.Finding {
+	if n.channel.isExpected {
+		return n.judgeExpectedChannel(fileFindings)
+	}
+	return judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck))
+}
+
+// judgeChannel returns the finding on whether a Carbonio entry uses the release channel, if the user has stated none.
 func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 	urls := truncateQuotedText(strings.Join(entry.URIs, " "))
 	channels := entry.channels()
@@ -37,13 +45,14 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			Want("the RELEASE channel").
 			WithRemedy(n.leaveRCRemedy(entry))
 		finding.Marks.SetVerboseEvidence("seen", "want") // The message has the channel, and the fix shows the URL.
-		return finding
+		return withChannelHeadline(finding, channelRelease)
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to the %s channel instead of RELEASE",
+		finding := channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to the %s channel instead of RELEASE",
 			entry, truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the RELEASE channel")
+		return withChannelHeadline(finding, channelRelease)
 
 	case slices.Contains(channels, channelRelease):
 		return n.passChannel(entry, channelRelease)
@@ -54,23 +63,28 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 // passChannel returns the pass for an entry with the right channel. It speaks for the node only if that has no other.
 func (n nodeSources) passChannel(entry repoEntry, channel string) checks.Finding {
 	if len(n.channelsInUse()) > 1 {
-		return channelCheck.Pass(n, entry.String(), "the entry at %s is set to the %s channel", entry, strings.ToUpper(channel))
+		return channelCheck.Pass(n, entry.String(), "the entry at %s is set to the %s channel", entry, channelTitle(channel))
 	}
-	return channelCheck.Pass(n, entry.String(), "the node uses the %s channel", strings.ToUpper(channel))
+	return channelCheck.Pass(n, entry.String(), "the node uses the %s channel", channelTitle(channel))
+}
+
+// withChannelHeadline returns the finding with a headline that names the right channel.
+func withChannelHeadline(finding checks.Finding, channel string) checks.Finding {
+	return headline.Mark(finding, "packages are not from "+channelTitle(channel), "packages now come from "+channelTitle(channel))
 }
 
 // leaveRCRemedy returns the remedy that changes an entry from the RC channel to RELEASE. It has no command while another
 // remedy gives RC to a node, because the two together would mix the channels.
 func (n nodeSources) leaveRCRemedy(entry repoEntry) checks.Remedy {
 	if n.channel.name == channelRC && n.channel.isAwaited {
-		return checks.Fixf("Unless the platform tests release candidates, change the channel from \"rc\" to \"release\" " +
-			"on all nodes, once each has one Carbonio entry.")
+		return checks.Fixf("If you want RC, state that with --channel rc. Otherwise, change the channel from \"rc\" to " +
+			"\"release\" on all nodes, once each has one Carbonio entry.")
 	}
 
-	sentence := checks.Fixf("Unless this node tests release candidates, change the channel in %s from \"rc\" to "+
+	sentence := checks.Fixf("If you want RC, state that with --channel rc. Otherwise, change the channel in %s from \"rc\" to "+
 		"\"release\". Installed packages keep their versions.", entry.File)
 	if n.channel.isShared {
-		sentence = checks.Fixf("Unless the platform tests release candidates, change the channel in %s from \"rc\" to "+
+		sentence = checks.Fixf("If you want RC, state that with --channel rc. Otherwise, change the channel in %s from \"rc\" to "+
 			"\"release\". All nodes must use the same channel. Installed packages keep their versions.", entry.File)
 	}
 	return n.propose(sentence, n.replaceURLSegment(entry, channelRC, channelRelease))
@@ -150,7 +164,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 
 // compareChannels returns the finding on whether all nodes use the same channel, or nil if there is nothing to compare.
 // The result cannot be a pass while any node was not fully observed, because that node may use another channel.
-func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
+func compareChannels(scope checks.Scope, channel platformChannel, nodes []nodeSources) []checks.Finding {
 	expected, unreachableRefs := expectedNodeNames(scope)
 	unobserved := xslices.Filter(expected, func(name string) bool {
 		return !slices.ContainsFunc(nodes, func(n nodeSources) bool { return n.Vantage == name && n.isFullyObserved() })
@@ -198,7 +212,7 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 			checks.Amount(english.All(nodesWithChannel)), pernode.Qualify(scope, "nodes"), channelNoun(labels[0]), labels[0])
 
 	default:
-		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
+		finding = judgeDifferentChannels(basis, channel, nodesByChannel, allChannels)
 	}
 	return []checks.Finding{finding}
 }
@@ -227,12 +241,24 @@ func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []ch
 	return names, unreachableRefs
 }
 
-// judgeDifferentChannels returns the finding that names the nodes whose channels differ from those of the majority.
-func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]string, channels []string) checks.Finding {
+// judgeDifferentChannels returns the finding that names the nodes whose channels differ from the expected one, or else from
+// those of the majority.
+func judgeDifferentChannels(
+	basis checks.Basis, channel platformChannel, nodesByChannel map[string][]string, channels []string,
+) checks.Finding {
 	labels := slices.Sorted(maps.Keys(nodesByChannel))
 	slices.SortStableFunc(labels, func(a, b string) int {
 		return cmp.Compare(len(nodesByChannel[b]), len(nodesByChannel[a]))
 	})
+
+	var remedy checks.Remedy
+	if channel.isExpected {
+		remedy = checks.Fixf("Keep one Carbonio entry on each node, and use the same URL with the %s channel on all nodes.",
+			channelTitle(channel.name))
+		if i := slices.Index(labels, channel.name); i > 0 {
+			labels = slices.Concat(labels[i:i+1], labels[:i], labels[i+1:])
+		}
+	}
 
 	evidence := xslices.Map(labels, func(label string) string {
 		return "the " + label + " " + channelNoun(label) + " on " + listNames(nodesByChannel[label])
@@ -246,5 +272,6 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
 		"%s, while the rest of the platform uses the %s %s", english.List(outliers), labels[0], channelNoun(labels[0])).
 		Got("%s", multiline.Join(evidence)).
-		Want("the same channel on all nodes")
+		Want("the same channel on all nodes").
+		WithRemedy(remedy)
 }

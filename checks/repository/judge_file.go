@@ -14,6 +14,13 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 	isEmpty := strings.TrimSpace(file.Text) == ""
 
 	switch {
+	// Ansible reads the file as root, so a denial to another user proves nothing.
+	case file.ReadErr.Code == checks.CodePermissionDenied && n.UID == 0 && n.channel.expectsRC() && file.Path == n.standardPath:
+		return sourceFileCheck.Fail(n, file.Path,
+			"even root cannot read %s, so Ansible would install the RELEASE channel instead of RC", file.Path).
+			WithRemedy(checks.Fixf("Find out what denies the access, such as an SELinux label, and correct it.").
+				InspectHere("ls -lZL %s", file.Path))
+
 	case file.ReadErr.Code == checks.CodePermissionDenied:
 		return sourceFileCheck.Unknown(n, file.Path,
 			"%s", n.describeDeniedFile(file.Path))
@@ -50,6 +57,7 @@ func (n nodeSources) describeDeniedFile(path string) string {
 
 // judgeMissingFile returns the finding for a node without a source file for Carbonio.
 // That is a failure before the installation. Afterwards it is a warning, because the node only misses updates.
+// If RC is expected it is always a failure, because Ansible would add RELEASE.
 func (n nodeSources) judgeMissingFile() checks.Finding {
 	if n.incompleteReason != "" {
 		return n.noCarbonioEntryFinding(sourceFileCheck)
@@ -61,7 +69,12 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,
 		"no Carbonio repository is configured in %s or elsewhere, so %s cannot find the packages", n.standardPath, n.managerName())
-	if n.node.Phase == checks.Health {
+	switch {
+	case n.channel.expectsRC():
+		finding = sourceFileCheck.Fail(n, n.standardPath,
+			"no Carbonio repository is configured in %s or elsewhere, so Ansible would install the RELEASE channel instead of RC",
+			n.standardPath)
+	case n.node.Phase == checks.Health:
 		finding = sourceFileCheck.Warn(n, n.standardPath,
 			"no Carbonio repository is configured in %s or elsewhere, so Carbonio cannot be updated", n.standardPath)
 	}

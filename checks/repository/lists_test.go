@@ -33,6 +33,9 @@ const (
 // These are source lists that administrators really had. fixtures/real verifies the verdicts against apt 2.6.
 // An expected finding has the form "status check [target]: part of the message".
 func TestRealWorldLists(t *testing.T) {
+	// A fix keeps the channel that it finds, because another fix may have changed it.
+	writesJammyLine := "%" + strings.Replace(strings.TrimSpace(jammyLine), "/release/", `/\1/`, 1)
+
 	tests := map[string]struct {
 		files map[string]string
 		want  []string
@@ -45,7 +48,7 @@ func TestRealWorldLists(t *testing.T) {
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
 					"at line 1 of /etc/apt/sources.list.d/zextras.list, a space is missing between the closing bracket and the URL" + noList,
 			},
-			fix: "%" + strings.TrimSpace(jammyLine) + `\1%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
+			fix: writesJammyLine + `\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
@@ -53,7 +56,7 @@ func TestRealWorldLists(t *testing.T) {
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
 					"at line 1 of /etc/apt/sources.list.d/zextras.list, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
 			},
-			fix: "%" + strings.TrimSpace(jammyLine),
+			fix: writesJammyLine,
 		},
 		"an option without a value": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
@@ -69,7 +72,7 @@ func TestRealWorldLists(t *testing.T) {
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
 					"at line 1 of /etc/apt/sources.list.d/zextras.list, the suite jammy/ ends with a slash and so cannot have components" + noList,
 			},
-			fix: "%" + strings.TrimSpace(jammyLine),
+			fix: writesJammyLine,
 		},
 		"apt-bom-list": {
 			files: map[string]string{zextrasList: "\ufeff" + jammyLine},
@@ -242,7 +245,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64", "arch-=amd64", 1)},
 			want: []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry at " +
 				"/etc/apt/sources.list.d/zextras.list:1 is not for amd64"},
-			fix: "%" + strings.TrimSpace(jammyLine),
+			fix: writesJammyLine,
 		},
 		"apt-pgdg-without-main": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},

@@ -16,6 +16,8 @@ import (
 type platformChannel struct {
 	// name is channelRelease or channelRC.
 	name string
+	// isExpected is set if the user has stated the channel.
+	isExpected bool
 	// isDefault is set if no entry on any node points to a channel.
 	isDefault bool
 	// nodeWithOwnURL is a node whose URL is not one that the manual gives, such as a mirror's. No remedy can write that.
@@ -28,16 +30,22 @@ type platformChannel struct {
 	isShared bool
 }
 
-// choosePlatformChannel returns the channel of the nodes that have exactly one. Without such nodes, it follows the
-// entries that are disabled or broken. Wherever that leaves a choice, it takes RELEASE.
+// choosePlatformChannel returns the channel that the user has stated, or else that of the nodes that have exactly one.
+// Without such nodes, it follows the entries that are disabled or broken. Wherever that leaves a choice, it takes RELEASE.
 func choosePlatformChannel(scope checks.Scope, nodes []nodeSources) platformChannel {
 	chosen := platformChannel{name: channelRelease, isShared: len(scope.Topology.Nodes) > 1 || len(nodes) > 1}
+	if expected := channelSetting.Value(scope); expected != "" {
+		chosen.name = expected
+		chosen.isExpected = true
+	}
 
 	var inUse, mentioned []string
 	for _, node := range nodes {
 		channels := documentedChannels(node.carbonioEntries)
 
 		switch {
+		case slices.ContainsFunc(node.carbonioEntries, chosen.rulesOut):
+			// Such a node is no example for the others.
 		case node.CarbonioMirror != "", slices.Equal(channels, []string{channelUnnamed}):
 			chosen.nodeWithOwnURL = node.Vantage
 		case len(channels) == 1:
@@ -50,6 +58,10 @@ func choosePlatformChannel(scope checks.Scope, nodes []nodeSources) platformChan
 			}
 		}
 	}
+	if chosen.isExpected {
+		return chosen
+	}
+
 	inUse = xslices.SortedUnique(inUse)
 	mentioned = xslices.SortedUnique(xslices.Filter(mentioned, func(channel string) bool { return channel != channelUnnamed }))
 
@@ -110,8 +122,33 @@ func documentedChannels(entries []repoEntry) []string {
 	return xslices.SortedUnique(channels)
 }
 
+// expectsRC reports whether the user has stated RC, which is lost if Ansible finds no repository and adds its own.
+func (c platformChannel) expectsRC() bool { return c.isExpected && c.name == channelRC }
+
+// findUnexpected returns a channel that the entry names although the user has stated another one, or "".
+func (c platformChannel) findUnexpected(entry repoEntry) string {
+	for _, channel := range entry.channels() {
+		if c.isExpected && channel != "" && channel != c.name {
+			return channel
+		}
+	}
+	return ""
+}
+
+// rulesOut reports whether the entry names another channel than the user has stated.
+func (c platformChannel) rulesOut(entry repoEntry) bool { return c.findUnexpected(entry) != "" }
+
+// isOnlyChannelOf reports whether all URLs of the entry name this channel.
+func (c platformChannel) isOnlyChannelOf(entry repoEntry) bool {
+	return slices.Equal(entry.channels(), []string{c.name})
+}
+
 // fits reports whether enabling the entry would bring its node into line with the others.
 func (c platformChannel) fits(entry repoEntry) bool {
+	if c.rulesOut(entry) {
+		return false
+	}
+
 	channels := documentedChannels([]repoEntry{entry})
 	if c.nodeWithOwnURL != "" {
 		return slices.Equal(channels, []string{channelUnnamed})
@@ -128,7 +165,7 @@ func (c platformChannel) describe() shell.Command {
 		return shell.Sentencef("%s. Before you do, confirm that this is the right channel for all nodes, because %s.", repository, c.doubt)
 	case c.doubt != shell.Command{}:
 		return shell.Sentencef("%s. Before you do, confirm that this is the right channel, because %s.", repository, c.doubt)
-	case c.name == channelRC && c.isShared:
+	case c.name == channelRC && c.isShared && !c.isExpected:
 		return shell.Sentencef("%s, which the other nodes use.", repository)
 	}
 	return shell.Sentencef("%s.", repository)

@@ -354,7 +354,9 @@ func (n nodeSources) enableEntryRemedy(file parsedFile) checks.Remedy {
 	disabled := xslices.Filter(file.entries, func(entry repoEntry) bool { return entry.Disabled })
 	sentence := checks.Fixf("Enable the Carbonio entry in %s, unless it was disabled on purpose.", file.Path)
 
-	i := slices.IndexFunc(disabled, func(entry repoEntry) bool { return entry.isCarbonio() && n.channel.fits(entry) })
+	i := slices.IndexFunc(disabled, func(entry repoEntry) bool {
+		return entry.isCarbonio() && n.channel.fits(entry) && (entry.isForeign() || !n.isMisplaced(entry))
+	})
 	switch {
 	case i < 0 && !n.usesApt:
 		return n.replaceFileRemedy(file.Path)
@@ -414,17 +416,23 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 	if !xslices.All(n.carbonioEntries, isSameLine) {
 		remedy = withoutAutomation(remedy)
 	}
-	return n.withRefresh(remedy.Or(sentence))
+	return n.withRefresh(remedy.Or(sentence)).Then(n.moveToStandardFileRemedy(best))
 }
 
 // rankEntry returns a higher number for an entry that is more worth keeping.
-// The platform's channel matters most, then RELEASE, then the right suite, then the file name that the manual uses.
+// The platform's channel matters most, then the expected one or else RELEASE, then the right suite, then the file name
+// that the manual uses.
 func (n nodeSources) rankEntry(entry repoEntry) int {
+	preferred := channelRelease
+	if n.channel.isExpected {
+		preferred = n.channel.name
+	}
+
 	rank := 0
 	if n.channel.fits(entry) {
 		rank += 8
 	}
-	if slices.Equal(entry.channels(), []string{channelRelease}) {
+	if slices.Equal(entry.channels(), []string{preferred}) {
 		rank += 4
 	}
 	if slices.Equal(entry.Suites, []string{n.osRelease}) {

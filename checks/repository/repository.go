@@ -34,6 +34,7 @@ var Module = &checks.Module{
 	Checks:    catalogue,
 	Judge:     judge,
 	Summarize: summary.Func(summarize),
+	Settings:  []checks.AnySetting{channelSetting},
 	Local:     true,
 
 	FoldsValues: true,
@@ -89,8 +90,9 @@ var sourceFileCheck = &checks.Check{
 		"A mirror without \"carbonio\" in its name is recognized by carbonio-core in its package list. With dnf, that " +
 			"works only before the installation, and not for lists that are compressed with zstd. The suite, channel and " +
 			"key of such a mirror are not checked.",
-		"The fix adds the channel that the other nodes use, or RELEASE if none has a repository. It is not automated " +
-			"if they disagree, use a mirror or were not all checked.",
+		"The fix adds the channel that --channel states. Without that flag, it adds the channel that the other nodes use, " +
+			"or RELEASE if none has a repository, and is not automated if they disagree or were not all checked. It is " +
+			"never automated if another node uses a mirror.",
 		mirrorFixesLimit,
 	},
 }
@@ -134,15 +136,23 @@ var osSuiteCheck = &checks.Check{
 
 var channelCheck = &checks.Check{
 	ID:       "repository.channel",
-	Title:    "The repository uses the RELEASE channel",
-	Headline: checks.Headline{Problem: "packages are not from RELEASE", Repair: "packages now come from RELEASE"},
-	Why: "Packages in the RC channel are not tested or certified, so they are not suitable for production. That channel is " +
-		"also updated continuously.",
+	Title:    "The repository uses the expected channel, which is RELEASE by default",
+	Headline: checks.Headline{Problem: "the package channel is wrong", Repair: "the package channel is right now"},
+	Why: "With the wrong channel, the node gets other versions of Carbonio than you expect. Packages in the RC channel " +
+		"are not tested or certified, so they are not suitable for production. If Ansible finds no repository, it installs " +
+		"from RELEASE.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
-	Remedy:  checks.Fixf("For production, use the RELEASE channel in the repository URL on every node."),
+	Remedy:  checks.Fixf("Use the expected channel in the repository URL on every node. For production, that is RELEASE."),
 	Sources: []platform.Source{repositoriesManualSection.WithDetail("the channels"), platform.SourceManualScenarioHA},
 	Probes:  sourcesProbes,
 	Lines:   true,
+	Limits: []string{
+		"Without --channel or the setting \"channel\", a channel other than RELEASE is only a warning. A mirror whose URL " +
+			"names no channel is not checked.",
+		"With --channel rc, the entry must be in zextras.list or zextras.repo, because Carbonio's documentation says that " +
+			"Ansible looks there. The installer of 26.3 also accepts any other file that offers Carbonio's packages.",
+		"The script and the playbook change the channel only with --channel, and only before the installation.",
+	},
 }
 
 var signingKeyCheck = &checks.Check{

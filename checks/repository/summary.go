@@ -1,8 +1,6 @@
 package repository
 
 import (
-	"strings"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/words/english"
@@ -27,12 +25,6 @@ func describeChannels(channels []string) string {
 		return "no channel"
 	}
 
-	// Carbonio's manual writes its two channels in capitals.
-	names := xslices.Map(channels, func(channel string) string {
-		if channel == channelRelease || channel == channelRC {
-			return strings.ToUpper(channel)
-		}
-		return channel
-	})
+	names := xslices.Map(channels, channelTitle)
 	return listInSentence(names) + english.ByCount(len(names), " channel", " channels")
 }

@@ -40,6 +40,9 @@ func (s valueSpec) titlesByChoice() map[string]string {
 		titles[string(checks.Fail)] = "failure"
 		titles[string(checks.Warn)] = "warning"
 		titles[string(checks.Unknown)] = "unknown"
+	case s.key == "channel":
+		titles["rc"] = "RC"
+		titles["release"] = "RELEASE"
 	case strings.HasSuffix(s.key, ".os"):
 		titles["ubuntu"] = "Ubuntu"
 		titles["rhel"] = "RHEL"

@@ -21,6 +21,8 @@ func TestConfigAcceptsCommonSpellings(t *testing.T) {
 	)
 	suite := assembleSuite(t)
 	for typed, meant := range map[string]string{
+		"channel: RC":                                      "channel: rc",
+		"channel: RELEASE":                                 "channel: release",
 		"mail_addresses: 203.0.113.124":                    "mail_addresses: [203.0.113.124]",
 		"s3: " + bucket + "'true'}":                        "s3: [" + bucket + "true}]",
 		"waivers: " + waiver + "Warn}":                     "waivers: [" + waiver + "warn}]",
@@ -52,6 +54,7 @@ func TestConfigErrorsDescribeTheExpectedForm(t *testing.T) {
 		"logins: {mesh_token: hunter2}":  ":1: logins.mesh_token: expected {env: NAME} or {file: PATH}",
 		"logins: {mesh_token: *hunter2}": ":1: a value that begins with * needs quotes",
 		"logins: {postgres: hunter2}":    ":1: logins.postgres: expected the keys user, password",
+		"channel: hunter2":               ":1: channel: expected rc or release",
 		"policy: {users: 10%}":           ":1: policy.users: expected a whole number",
 		"policy:\n  quota_gb: 1,5":       ":2: policy.quota_gb: expected a number, such as 10 or 2.5 (GB of 10^9 bytes)",
 		"policy: {postgres_lag: 1 GiB}":  "(MiB)",
