@@ -91,6 +91,27 @@ func (a setTimeZone) Command() shell.Command {
 	return shell.Commandf("timedatectl set-timezone %s", a.Zone)
 }
 
+// Automation implements [checks.AutomatableAction]. On an installed node, a new zone would move every scheduled job.
+func (a setTimeZone) Automation() checks.Automation {
+	zoneFile := zoneDir + a.Zone
+	query := checks.Task{
+		Name:   "Check the time zone",
+		Module: "ansible.builtin.command",
+		Args:   map[string]checks.TaskValue{"argv": checks.TaskList{"test", "/etc/localtime", "-ef", zoneFile}},
+		Keywords: map[string]checks.TaskValue{
+			"check_mode":   checks.TaskFlag(false),
+			"register":     checks.TaskText("preview"),
+			"changed_when": checks.TaskExpression("preview.rc != 0"),
+			"failed_when":  checks.TaskFlag(false),
+		},
+	}
+	return checks.Automation{
+		Tasks:                  []checks.Task{query, timedatectlTask("Set the time zone", "set-timezone", a.Zone)},
+		DoneTest:               shell.Commandf("test /etc/localtime -ef %s", zoneFile),
+		OnlyBeforeInstallation: true,
+	}
+}
+
 // setHardwareClockToUTC rewrites the hardware clock in UTC. The system clock does not change.
 type setHardwareClockToUTC struct{}
 

@@ -1,8 +1,8 @@
 // Package clock checks each node's time: its time service, its time servers, and how far its clock is off.
 //
-// The machine probe reads the kernel's clock state, the time zone and the running time services (observe_machine.go),
-// and parses the configuration of chronyd, ntpd or systemd-timesyncd (config*.go). The server probe sends NTP requests
-// to every configured time server (observe_server.go).
+// The machine probe reads the kernel's clock state and the running time services (observe_machine.go), identifies the
+// time zone (observe_zone.go), and parses the configuration of chronyd, ntpd or systemd-timesyncd (config*.go). The
+// server probe sends NTP requests to every configured time server (observe_server.go).
 //
 // The judge (start at judge.go) trusts the majority of a node's servers that agree with each other, and measures the
 // node's offset against the nearest of them. It then compares the clocks and time zones of the nodes with each other.
@@ -28,7 +28,7 @@ var Module = &checks.Module{
 	Checks:    catalogue,
 	Judge:     judge,
 	Summarize: summary.Func(summarize),
-	Settings:  []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
+	Settings:  []checks.AnySetting{timezoneSetting, ntpServersSetting, warnOffsetSetting, failOffsetSetting},
 	Local:     true,
 
 	FoldsValues: true,
@@ -139,21 +139,29 @@ var timezoneCheck = &checks.Check{
 	Title:    "All nodes use the same time zone",
 	Headline: checks.Headline{Problem: "time zones differ between nodes", Repair: "time zones match again"},
 	Why: "Logs in different time zones are hard to compare. In addition, carbonio-bootstrap uses the system's time " +
-		"zone for the default class of service.",
+		"zone for the default class of service. If you name the expected zone with --timezone, a node in another zone fails.",
 	Manual: "timedatectl | grep 'Time zone'",
 	Remedy: checks.Fixf("Set the same time zone on every node."),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript,
 		platform.SourcePolicy.WithDetail("the same on every node"),
+		cite.Settings(timezoneSetting),
 	},
 	Probes: clockStateProbeList,
+	Limits: []string{
+		"The zone is the one in /etc/localtime. The variable TZ is not read, and neither is /etc/timezone, which some " +
+			"versions of Java prefer.",
+		"Two names are equal if the node's time zone database has one zone for both, as for UTC and Etc/UTC. Europe/Rome " +
+			"and Europe/Berlin are different zones, although they show the same time today.",
+		"A zone file that was overwritten with another zone is noticed only if the standard times of the two zones differ.",
+	},
 }
 
 var ntpServersSetting = &checks.Setting[[]string]{
 	Key:     "policy.ntp_servers",
 	Default: []string{"ntp.ubuntu.com"},
-	Doc: "The time servers to query if the node has none configured. Each is a name or an address, followed by :port " +
-		"if the port is not 123.",
+	Doc: "The time servers to query if the node has none configured. If you set them, they are also queried in " +
+		"place of the built-in servers of systemd-timesyncd. Each is a name or an address, followed by :port if the port is not 123.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Check: func(names []string) error {
 		_, err := parseServers(names)
@@ -182,13 +190,15 @@ var failOffsetSetting = &checks.Setting[platform.Duration]{
 }
 
 // timeServerTargets returns the time servers in this machine's configuration.
-// If the configuration names no time source at all, it returns the servers in policy.ntp_servers.
+// If the configuration names no time source at all, it returns the servers in policy.ntp_servers. If the user has set
+// that setting, it also replaces the built-in servers of systemd-timesyncd, which nobody has chosen.
 func timeServerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
 	// The error is ignored. If /proc cannot be read, the configuration files alone show which time service is active.
 	running, _, _ := runningTimeServices(context.Background(), host.Machine)
 
 	config := readActiveConfig(host, running)
-	if config.File == "" {
+	_, isSettingExplicit := scope.Settings[ntpServersSetting.Name()]
+	if config.File == "" || config.HasBuiltInServers && isSettingExplicit {
 		// The setting was validated when it was loaded, so parsing cannot fail.
 		config.Servers, _ = parseServers(ntpServersSetting.Value(scope))
 	}

@@ -47,6 +47,33 @@ func TestTargets(t *testing.T) {
 	require.Equal(t, "127.0.0.1:1123=127.0.0.1:1123 ntp.example.com=ntp.example.com:123", describeTargets(nil))
 }
 
+func TestSettingOutranksOnlyBuiltInServers(t *testing.T) {
+	const packaged = "[Time]\n#NTP=\n#FallbackNTP=pool.example.org\n"
+	tests := []struct {
+		timesyncdConf string
+		setting       []string
+		want          string
+	}{
+		{packaged, nil, "pool.example.org"},
+		{packaged, []string{"ntp.example.com"}, "ntp.example.com"},
+		{packaged, ntpServersSetting.Default, "ntp.ubuntu.com"},
+		{packaged + "NTP=own.example.com\n", []string{"ntp.example.com"}, "own.example.com"},
+		{packaged + "FallbackNTP=own.example.com\n", []string{"ntp.example.com"}, "own.example.com"},
+	}
+
+	for _, test := range tests {
+		scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
+		if test.setting != nil {
+			ntpServersSetting.Set(scope.Settings, test.setting)
+		}
+		files := checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": test.timesyncdConf})
+
+		targets, err := timeServerTargets(scope, checks.Host{Files: files, Machine: checkstest.FakeMachine{}})
+		require.NoError(t, err)
+		require.Equal(t, []serverTarget{{Name: test.want, Address: test.want + ":123"}}, targets)
+	}
+}
+
 func TestSettings(t *testing.T) {
 	for _, value := range []string{`["ntp.example.com", "10.0.0.1:1123", "::1", "[::1]:1123"]`, `[]`} {
 		_, err := ntpServersSetting.Decode(checkstest.StrictDecoder([]byte(value)))

@@ -67,6 +67,8 @@ type timeServiceConfig struct {
 	// File is the first file that names a time source. It is empty if no file does.
 	File    string       `json:"file,omitempty"`
 	Servers []timeServer `json:"servers,omitempty"`
+	// HasBuiltInServers is set if nobody has configured a server, so that Servers are those compiled into systemd.
+	HasBuiltInServers bool `json:"has_built_in_servers,omitempty"`
 	// Refclocks are the reference clocks attached to the machine, such as "PHC /dev/ptp0".
 	Refclocks []string `json:"refclocks,omitempty"`
 	// MaxDistance is the largest root distance (a time server's own maximum error) that the time service accepts.

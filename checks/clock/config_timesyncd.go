@@ -14,12 +14,15 @@ import (
 // from DHCP. The setting FallbackNTP applies only if neither the setting NTP nor DHCP names a server. If FallbackNTP is
 // not set, systemd's compiled-in list applies, which the packaged file shows in a comment.
 func readTimesyncdConfig(host checks.Host) timeServiceConfig {
-	const networkdStatePath = "run/systemd/netif/state"
+	const (
+		networkdStatePath = "run/systemd/netif/state"
+		builtInServersKey = "#FallbackNTP"
+	)
 
 	// These are the timesyncd.conf keys that name time servers, in order of precedence. "#FallbackNTP" is a
 	// commented-out line in the packaged file, which shows the servers that are compiled into systemd. The servers of
 	// each key are collected separately.
-	keys := []string{"NTP", "FallbackNTP", "#FallbackNTP"}
+	keys := []string{"NTP", "FallbackNTP", builtInServersKey}
 	serverLists := make([]timeServiceConfig, len(keys))
 
 	var config timeServiceConfig
@@ -58,6 +61,7 @@ func readTimesyncdConfig(host checks.Host) timeServiceConfig {
 	if i := slices.IndexFunc(serverLists, func(list timeServiceConfig) bool { return list.File != "" }); i >= 0 {
 		config.File = serverLists[i].File
 		config.Servers = serverLists[i].Servers
+		config.HasBuiltInServers = keys[i] == builtInServersKey
 	}
 	return config
 }

@@ -57,6 +57,8 @@ type nodeClock struct {
 	isInstalled bool
 	// isHA is set in the HA scenario, the only one for which the manual states requirements on the clock.
 	isHA bool
+	// expectedZone is the time zone that the user expects, or empty.
+	expectedZone string
 
 	machine clockStateData
 	// basis identifies the probe result with the node's clock state, on which the findings about the node rest.
@@ -83,6 +85,18 @@ func (n nodeClock) Node() string { return n.name }
 // Such a container may still have a packaged configuration that names time servers.
 func (n nodeClock) usesHostClock() bool {
 	return n.machine.Container != "" && len(n.machine.Services) == 0
+}
+
+// queriesOwnServers reports whether the queried servers are the node's own, and not those of policy.ntp_servers.
+// The observations decide, because the setting may have had another value when they were made.
+func (n nodeClock) queriesOwnServers() bool {
+	config := n.machine.Config
+	if !config.HasBuiltInServers {
+		return len(config.Servers) > 0
+	}
+
+	builtIn := xslices.SortedUnique(xslices.Map(config.Servers, timeServer.String))
+	return slices.Equal(builtIn, xslices.SortedUnique(cluster.NodeNames(n.servers)))
 }
 
 // A timeServerResult is the result of querying one time server from one node.
@@ -150,6 +164,7 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 			node.servers[i].maxDistance = cmp.Or(config.MaxDistance, defaultMaxRootDistances[config.Service], maxRootDistance)
 		}
 
+		node.expectedZone = timezoneSetting.Value(scope)
 		node.address = scope.Node(name).Address
 		node.trusted, node.outliers = splitServersByAgreement(node.servers, tolerance)
 		byName[name] = node

@@ -2,7 +2,6 @@ package clock
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/words/english"
-	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -23,58 +21,6 @@ func combinedProvenance(nodes []nodeClock) checks.Provenance {
 		bases = append(bases, node.basis, checks.Combine(node.servers...))
 	}
 	return checks.Combine(bases...).AcceptPartial().PlatformWide()
-}
-
-// canonicalTimeZone returns "UTC" for every alias of UTC, and any other zone name unchanged.
-func canonicalTimeZone(zone string) string {
-	if slices.Contains([]string{"UTC", "UCT", "Zulu", "Universal"}, strings.TrimPrefix(zone, "Etc/")) {
-		return "UTC"
-	}
-	return zone
-}
-
-// compareTimeZones compares each node's time zone with the most common zone.
-// It returns no finding if fewer than two nodes have a known zone.
-func compareTimeZones(nodes []nodeClock) []checks.Finding {
-	nodesByZone := map[string][]string{}
-	for _, node := range nodes {
-		zone := canonicalTimeZone(node.timeZone())
-		nodesByZone[zone] = append(nodesByZone[zone], node.name)
-	}
-
-	unknown := nodesByZone[""]
-	delete(nodesByZone, "")
-	knownCount := len(nodes) - len(unknown)
-	if knownCount < 2 {
-		return nil
-	}
-
-	zones := slices.SortedStableFunc(maps.Keys(nodesByZone), func(a, b string) int {
-		return cmp.Or(cmp.Compare(len(nodesByZone[b]), len(nodesByZone[a])), cmp.Compare(a, b))
-	})
-	common := zones[0]
-
-	var differences []string
-	for _, zone := range zones[1:] {
-		differences = append(differences, fmt.Sprintf("%s on %s", zone, english.List(nodesByZone[zone])))
-	}
-
-	basis := combinedProvenance(nodes)
-	finding := timezoneCheck.Pass(basis, allNodesTargetName, "%d nodes use the time zone %s", knownCount, common)
-	switch {
-	case len(differences) > 0:
-		finding = timezoneCheck.Warn(basis, allNodesTargetName,
-			"the time zone is %s, but the other nodes use %s", english.List(differences),
-			common).
-			Got("%s", multiline.Join(differences)).
-			Want("%s", common).
-			WithRemedy(alignTimeZonesRemedy(nodes, common))
-	case len(unknown) > 0:
-		finding = timezoneCheck.Unknown(basis, allNodesTargetName,
-			"%d nodes use the time zone %s, but the time zone of %s is unknown",
-			knownCount, common, english.List(unknown))
-	}
-	return []checks.Finding{finding}
 }
 
 // compareClocks compares the nodes' clocks with each other. Two groups of nodes that share no time server cannot be

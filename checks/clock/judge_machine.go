@@ -1,12 +1,10 @@
 package clock
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -142,16 +140,4 @@ func judgeRTC(node nodeClock) checks.Finding {
 			Want("RTC in local TZ: no")
 	}
 	return rtcCheck.Pass(node.basis, node.name, "the hardware clock is set to UTC")
-}
-
-func judgeTimeZone(node nodeClock) checks.Finding {
-	if zone := node.timeZone(); zone != "" {
-		return summary.With(timezoneCheck.Pass(node.basis, node.name, "the time zone is %s", zone), zone)
-	}
-	return timezoneCheck.CouldNotCheck(node.basis, node.name, "%s", node.machine.ReadErrors["zone"])
-}
-
-// timeZone returns the name of the node's time zone, or "" if it is unknown.
-func (n nodeClock) timeZone() string {
-	return cmp.Or(n.machine.Timedatectl["Timezone"], n.machine.Zone)
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
@@ -81,12 +80,10 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 		// Such a container needs no access to a time server.
 		return offsetCheck.Skip(node.basis, node.name,
 			"this container (%s) uses the synchronized clock of its host, and no time server responded for comparison",
-			node.machine.Container)
+			node.machine.Container).
+			Got("%s", describeFailures(node.servers))
 	case len(readings) == 0:
-		return offsetCheck.Unknown(node.basis, node.name,
-			"the clock could not be checked because no time server returned a usable time").
-			CausedBy(lookupCauses(node.name)...).
-			CausedBy(node.firewallCauses()...)
+		return judgeFailedQueries(node)
 	case slices.Min(offsets) > l.fail:
 		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
 			Got("a clock that is %s", checks.JoinTexts(readings, " and ")).
@@ -100,6 +97,40 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 	return offsetCheck.Warn(basis, node.name, "the clock could not be checked because the time servers disagree").
 		Got("a clock that is %s", checks.JoinTexts(readings, " and ")).
 		WithRemedy(checks.Fixf("Configure at least three time servers, so that the time service can detect and ignore one that is wrong."))
+}
+
+// judgeFailedQueries returns the finding for a node that got no usable time. It lists each server with its error,
+// because clock.sources does so only for the servers that the node's time service uses.
+func judgeFailedQueries(node nodeClock) checks.Finding {
+	finding := offsetCheck.Unknown(node.basis, node.name, "the clock could not be checked because no time server returned a usable time").
+		CausedBy(lookupCauses(node.name)...).
+		CausedBy(node.firewallCauses()...)
+	if len(node.servers) == 0 {
+		return finding
+	}
+
+	finding = finding.Got("%s", describeFailures(node.servers))
+	if !slices.ContainsFunc(node.servers, timeServerResult.wasQueried) {
+		// The queries failed on this machine, so another server would not help.
+		return finding
+	}
+
+	place := "the setting policy.ntp_servers"
+	if node.queriesOwnServers() && !node.machine.Config.HasBuiltInServers {
+		place = node.timeSourcesFilePath()
+	}
+	return finding.WithRemedy(checks.Fixf("Name a working time server in %s. The node must be able to resolve its name, "+
+		"and to reach it on 123/udp.", place))
+}
+
+func describeFailures(servers []timeServerResult) checks.TextLines {
+	return xslices.Map(servers, timeServerResult.describeFailure)
+}
+
+// wasQueried reports whether the probe got a result for the server, or waited for one until its deadline.
+func (s timeServerResult) wasQueried() bool {
+	_, hasData := s.Data()
+	return hasData || s.ProbeError().Code == checks.CodeTimeout
 }
 
 // hasAccurateClock reports whether the node's clock agrees with its trusted time servers.
@@ -142,8 +173,7 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 		otherServer := nodes[i].trusted[0].Node()
 		finding = finding.WithEvidence("others", "%s agrees with another server, %s", nodes[i].name, otherServer)
 
-		isPlainHostname := shell.IsPlain(otherServer) && !strings.Contains(otherServer, ":")
-		if slices.Contains(node.machine.Services, "chronyd") && isPlainHostname {
+		if node.timeService() == "chronyd" && node.isTimeServiceRunning() && isPlainServerName(otherServer) {
 			compare = checks.Fixf("Compare the clock with %s. This command does not change the clock.", otherServer).
 				InspectHere("chronyd -Q 'server %s iburst'", otherServer)
 		}

@@ -34,7 +34,7 @@ func judgeTimeSources(node nodeClock) []checks.Finding {
 		return []checks.Finding{node.judgeEncodingProblem(len(reasons) < len(node.servers))}
 	case configApplies && config.hasErrors():
 		return []checks.Finding{node.judgeConfigErrors()}
-	case hasMachineData && (node.usesHostClock() || len(config.Servers) == 0):
+	case hasMachineData && (node.usesHostClock() || !node.queriesOwnServers()):
 		// The node uses its container host's clock, or has no time server configured. So the problems of the individual
 		// servers that were queried do not affect it, and are not reported.
 		return []checks.Finding{summary}
@@ -71,7 +71,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 			}
 			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s %s", name, problem).
 				WithRemedy(node.unusableServerRemedy(server)))
-			reasons = append(reasons, checks.Textf("%s, which is unusable because %s", name, reason))
+			reasons = append(reasons, server.describeFailure())
 		default:
 			usable = append(usable, name)
 		}
@@ -114,6 +114,8 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, and none from DHCP").
 			Want("at least one time server").
 			WithRemedy(node.addServerRemedy())
+	case !node.queriesOwnServers():
+		return judgeBuiltInServers(node, usable)
 
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
@@ -136,6 +138,25 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable (tried %s)",
 		config.File, english.List(cluster.NodeNames(node.servers))).
 		WithRemedy(node.addServerRemedy())
+}
+
+// judgeBuiltInServers returns the finding for a node whose built-in time servers were not queried. The replies of the
+// servers in policy.ntp_servers prove nothing about them, so only the state of the clock shows whether they work.
+func judgeBuiltInServers(node nodeClock, usable []string) checks.Finding {
+	config := node.machine.Config
+	if node.isSynchronized() {
+		return timeSourcesCheck.Skip(node.basis, node.name,
+			"%s has only its built-in time servers, which are not queried if policy.ntp_servers is set", config.Service)
+	}
+
+	remedy := checks.Fixf("Configure a working time server in %s.", node.timeSourcesFilePath())
+	if i := slices.IndexFunc(usable, isPlainServerName); i >= 0 {
+		remedy = node.withServerAdded(checks.Fixf("Add the time server %s from policy.ntp_servers.", usable[i]), usable[i])
+	}
+	return timeSourcesCheck.Warn(node.basis, node.name, "no time server is configured, so %s has only its built-in ones", config.Service).
+		Got("%s", strings.Join(xslices.Map(config.Servers, timeServer.String), ", ")).
+		Want("the time servers in policy.ntp_servers").
+		WithRemedy(remedy)
 }
 
 // lookupCauses returns the findings that can explain why the lookup of a time server's name did not finish.
@@ -234,6 +255,14 @@ func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 // mayNeedDefaultRoute reports whether a missing route or a dead gateway can be the reason why the server is unusable.
 func (s timeServerResult) mayNeedDefaultRoute() bool {
 	return s.Best == nil && s.Contact.State != peer.Refused
+}
+
+// describeFailure returns the name of a server that is not usable, followed by the reason.
+func (s timeServerResult) describeFailure() checks.Text {
+	if _, hasData := s.Data(); !hasData {
+		return checks.Textf("%s, which could not be queried because %s", s.Node(), errortext.Clause(s.ProbeError().String()))
+	}
+	return checks.Textf("%s, which is unusable because %s", s.Node(), s.unusableReason())
 }
 
 // unusableReason returns why the time server cannot be used, or an empty text if it can.

@@ -22,8 +22,7 @@ type clockStateData struct {
 	Services []string `json:"services,omitempty"`
 	// AllProcesses is set if the probe could see other users' processes. The mount option hidepid of /proc hides them.
 	AllProcesses bool `json:"all_processes"`
-	// Zone is the time zone according to /etc/localtime.
-	Zone string `json:"zone,omitempty"`
+	zoneData
 	// RTC is the hardware clock's mode according to /etc/adjtime, either "UTC" or "LOCAL".
 	RTC string `json:"rtc,omitempty"`
 	// Container is the container technology, such as "docker". It is empty outside a container.
@@ -54,7 +53,7 @@ func observeClockState(ctx context.Context, host checks.Host) (clockStateData, e
 	data.Config = readActiveConfig(host, data.Services)
 	data.Config.validateWithChronyd(ctx, host)
 
-	data.Zone, err = readTimeZone(host)
+	data.zoneData, err = readTimeZone(host)
 	recordError("zone", err)
 
 	data.RTC, err = readHardwareClockMode(host)
@@ -118,24 +117,6 @@ func runningTimeServices(ctx context.Context, machine checks.Machine) (services 
 		}
 	}
 	return xslices.SortedUnique(services), allVisible && err == nil, err
-}
-
-// readTimeZone returns the name of the zone that /etc/localtime links to.
-// If /etc/localtime is missing, the zone is UTC, as localtime(5) specifies.
-// If it is a regular file, the name comes from Debian's /etc/timezone.
-func readTimeZone(host checks.Host) (string, error) {
-	link, err := fs.ReadLink(host.Files, "etc/localtime")
-	if errors.Is(err, fs.ErrNotExist) {
-		return "UTC", nil
-	}
-	if _, name, ok := strings.Cut(link, "zoneinfo/"); err == nil && ok {
-		return name, nil
-	}
-
-	if content, err := host.ReadFile("etc/timezone"); err == nil && strings.TrimSpace(content) != "" {
-		return strings.TrimSpace(content), nil
-	}
-	return "", errors.New("/etc/localtime is not a link to a time zone file")
 }
 
 // readHardwareClockMode returns "LOCAL" or "UTC", according to the third line of /etc/adjtime.

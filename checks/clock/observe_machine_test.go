@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -23,8 +24,9 @@ func TestObserveMachine(t *testing.T) {
 		"etc/chrony.conf": "server 10.0.0.1\n",
 	})
 
+	maps.Copy(files, fakeZoneFiles())
 	files["etc/localtime"] = &fstest.MapFile{
-		Data: []byte("/usr/share/zoneinfo/Europe/Rome"),
+		Data: []byte("../usr/share/zoneinfo/Europe/Rome"),
 		Mode: fs.ModeSymlink | 0o777,
 	}
 
@@ -58,7 +60,7 @@ func TestObserveMachine(t *testing.T) {
 		},
 		Services:     []string{"chronyd", "systemd-timesyncd"},
 		AllProcesses: true,
-		Zone:         "Europe/Rome",
+		zoneData:     zoneData{Zone: "Europe/Rome", ZoneNames: []string{"Europe/Rome", "Europe/Vatican"}},
 		RTC:          "LOCAL",
 		Config:       timeServiceConfig{Service: "chronyd", File: "/etc/chrony.conf", Servers: []timeServer{{"10.0.0.1", 123}}},
 		ReadErrors:   map[string]checks.ProbeError{},
@@ -67,11 +69,7 @@ func TestObserveMachine(t *testing.T) {
 
 func TestObserveBareContainer(t *testing.T) {
 	host := checks.Host{
-		Files: checkstest.FakeFiles(map[string]string{
-			".dockerenv":    "",
-			"etc/localtime": "TZif2",
-			"etc/timezone":  "Etc/UTC\n",
-		}),
+		Files:   checkstest.FakeFiles(map[string]string{".dockerenv": ""}),
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{Err: errors.New("operation not permitted")},
 	}
@@ -79,7 +77,7 @@ func TestObserveBareContainer(t *testing.T) {
 	data, err := observeClockState(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, "docker", data.Container)
-	require.Equal(t, "Etc/UTC", data.Zone)
+	require.Equal(t, "UTC", data.Zone, "without /etc/localtime")
 	require.Equal(t, "UTC", data.RTC, "without /etc/adjtime")
 	require.Nil(t, data.Kernel)
 	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "operation not permitted"},

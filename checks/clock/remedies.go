@@ -4,6 +4,7 @@ package clock
 // the databases, so every remedy that starts or restarts one goes through guardAgainstStep.
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -38,17 +39,38 @@ func (n nodeClock) stopCarbonioClause() string {
 	return ""
 }
 
-// startServiceAction returns the action that starts a time service. It uses timedatectl only if timedatectl's property
-// CanNTP shows that systemd knows a time service. Otherwise it enables the configured ntpd, or installs chrony.
+// timeService returns the one time service that all of the node's remedies name. It prefers a running service, and
+// then the one whose configuration was read. The last choice is chronyd, which every supported system offers.
+func (n nodeClock) timeService() string {
+	configured := n.machine.Config.Service
+	if slices.Contains(n.machine.Services, configured) {
+		return configured
+	}
+
+	for _, service := range timeServicesByPrecedence {
+		if slices.Contains(n.machine.Services, service.name) {
+			return service.name
+		}
+	}
+	return cmp.Or(configured, "chronyd")
+}
+
+func (n nodeClock) isTimeServiceRunning() bool {
+	return slices.Contains(n.machine.Services, n.timeService())
+}
+
+// startServiceAction returns the action that starts the node's time service. It installs chrony only if the node has
+// no other service, because that would remove the other one, and with it the servers that somebody has chosen.
+// It uses timedatectl only if the property CanNTP shows that systemd knows a time service.
 func (n nodeClock) startServiceAction() startTimeService {
-	switch {
+	switch service := n.timeService(); {
 	case n.machine.Config.MaskedUnit != "":
-		// Installing chrony would remove this service, and with it the servers that somebody has chosen.
 		return startTimeService{Unit: n.machine.Config.MaskedUnit, IsMasked: true}
-	case n.machine.Timedatectl["CanNTP"] == "yes":
+	case n.machine.Timedatectl["CanNTP"] == "yes" && service != "ntpd":
+		// ntpd need not be registered with timedatectl, which would then start another service.
 		return startTimeService{}
-	case n.machine.Config.Service == "ntpd":
-		return startTimeService{Unit: n.unitOf("ntpd")}
+	case service != "chronyd":
+		return startTimeService{Unit: n.unitOf(service)}
 	}
 	return startTimeService{Package: "chrony", Unit: n.unitOf("chronyd")}
 }
@@ -70,17 +92,15 @@ func (n nodeClock) startServiceRemedy() checks.Remedy {
 // stepClockCommand returns the command that makes the time service correct the clock at once.
 // If no time service is running, the command starts one.
 func (n nodeClock) stepClockCommand() shell.Command {
-	running := n.machine.Services
 	switch {
-	case slices.Contains(running, "chronyd"):
+	case !n.isTimeServiceRunning():
+		return n.startServiceAction().Command()
+	case n.timeService() == "chronyd":
 		return shell.Commandf("chronyc makestep")
-	case slices.Contains(running, "systemd-timesyncd"):
-		return shell.Commandf("systemctl restart systemd-timesyncd")
-	case slices.Contains(running, "ntpd"):
-		// The distributions start ntpd with -g, which allows one step of any size.
-		return shell.Commandf("systemctl restart %s", n.unitOf("ntpd"))
 	}
-	return n.startServiceAction().Command()
+
+	// systemd-timesyncd steps the clock when it starts. The distributions start ntpd with -g, which allows the same.
+	return shell.Commandf("systemctl restart %s", n.unitOf(n.timeService()))
 }
 
 func (n nodeClock) stepClockRemedy() checks.Remedy {
@@ -95,12 +115,15 @@ func (n nodeClock) restartServiceRemedy() checks.Remedy {
 	return n.guardAgainstStep(checks.Fixf("Then restart the time service.").RunHere("%s", command), command)
 }
 
-// keepOneServiceRemedy returns a remedy that stops all of the time services but the first.
+// keepOneServiceRemedy returns a remedy that stops all of the services but the node's time service.
 func (n nodeClock) keepOneServiceRemedy(services []string) checks.Remedy {
-	remedy := checks.Fixf("Keep %s running and stop the other time services, unless they provide the time to other machines.",
-		services[0])
-	for _, service := range services[1:] {
-		remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
+	kept := n.timeService()
+
+	remedy := checks.Fixf("Keep %s running and stop the other time services, unless they provide the time to other machines.", kept)
+	for _, service := range services {
+		if service != kept {
+			remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
+		}
 	}
 	return remedy
 }
@@ -118,7 +141,7 @@ func (n nodeClock) unitOf(service string) string {
 
 // serviceUnitAndFile returns the systemd unit and the main configuration file of the node's time service.
 func (n nodeClock) serviceUnitAndFile() (unit, file string) {
-	switch service := n.machine.Config.Service; {
+	switch service := n.timeService(); {
 	case service == "systemd-timesyncd":
 		return service, "/etc/systemd/timesyncd.conf"
 	case service == "ntpd":
@@ -198,6 +221,9 @@ func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 // It returns only advice if that server is known to be unusable too.
 func (n nodeClock) addServerRemedy() checks.Remedy {
 	if n.machine.Config.Service == "" && n.machine.Config.File == "" {
+		if n.machine.Timedatectl["CanNTP"] == "yes" {
+			return checks.Fixf("Start the installed time service, and configure a time server for it.")
+		}
 		return checks.Fixf("Install a time service, such as chrony. Its default configuration includes time servers.")
 	}
 
@@ -207,34 +233,24 @@ func (n nodeClock) addServerRemedy() checks.Remedy {
 			n.timeSourcesFilePath())
 	}
 
+	advice := checks.Fixf("If the node is allowed to get its time from the Internet, add the public "+
+		"server %s. Otherwise, repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public)
+	return n.withServerAdded(advice, public)
+}
+
+// withServerAdded returns the advice, followed by the steps that make the node's time service use a server.
+func (n nodeClock) withServerAdded(advice checks.Remedy, server string) checks.Remedy {
 	unit, file := n.serviceUnitAndFile()
-	var addServer checks.Action = fix.AddLine{Path: file, Line: "server " + public + " iburst"}
+	var addServer checks.Action = fix.AddLine{Path: file, Line: "server " + server + " iburst"}
 	if unit == "systemd-timesyncd" {
 		addServer = fix.WriteFile{
 			Path:            "/etc/systemd/timesyncd.conf.d/carbonio.conf",
-			Lines:           []string{"[Time]", "NTP=" + public},
+			Lines:           []string{"[Time]", "NTP=" + server},
 			CreateDirectory: true,
 		}
 	}
-
-	return checks.Fixf("If the node is allowed to get its time from the Internet, add the public "+
-		"server %s. Otherwise, repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public).
-		Do(addServer).
-		Then(n.restartServiceRemedy())
+	return advice.Do(addServer).Then(n.restartServiceRemedy())
 }
 
-// alignTimeZonesRemedy returns a remedy that moves all nodes into the most common time zone.
-// It is no task of the playbook, because a zone may be intended, and changing it moves every scheduled job.
-func alignTimeZonesRemedy(nodes []nodeClock, common string) checks.Remedy {
-	isAligned := func(node nodeClock) bool { return canonicalTimeZone(node.timeZone()) == common }
-	action := setTimeZone{Zone: common}
-
-	remedy := checks.Fixf("If the nodes should use the same time zone, set it to %s, or choose another time zone for all nodes. "+
-		"Scheduled jobs will then follow the new local time.", common)
-	for _, node := range nodes {
-		if !isAligned(node) && node.timeZone() != "" {
-			remedy = remedy.DoOn(node.name, action)
-		}
-	}
-	return remedy
-}
+// isPlainServerName reports whether a server has no port in its name, and can be written into a command or a file.
+func isPlainServerName(name string) bool { return shell.IsPlain(name) && !strings.Contains(name, ":") }
