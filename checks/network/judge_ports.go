@@ -273,11 +273,15 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 			p.target, purpose)
 	}
 
-	return portCheck.Warn(p.basis, p.target,
+	finding := portCheck.Warn(p.basis, p.target,
 		"a firewall seems to be dropping packets to %s (%s)", p.target, purpose).
 		Got("no response").
 		Want("an ICMP \"port unreachable\" reply").
 		WithRemedy(p.openFirewallRemedy())
+
+	// If that node is also a resolver that does not run, this run's DNS queries use up its ICMP errors.
+	finding.MayBeConsequence = true
+	return finding.CausedBy(checks.ResolversRef(p.triedAddress))
 }
 
 // openFirewallRemedy returns a remedy that opens the port for the probing node. If a router rejected the connection,
