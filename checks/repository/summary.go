@@ -17,7 +17,13 @@ func (n nodeSources) withChannels(finding checks.Finding) checks.Finding {
 
 // summarize returns a line such as "RELEASE channel".
 func summarize(subject summary.Subject) string {
-	return summary.Read[[]string](subject, mixedChannelsCheck).Common(describeChannels)
+	line := summary.Read[[]string](subject, mixedChannelsCheck).Common(describeChannels)
+
+	expected := channelSetting.Value(subject.Scope)
+	if expected != "" && line != "" && subject.HasProblem(channelCheck) && line != describeChannels([]string{expected}) {
+		return line + ", but " + channelTitle(expected) + " is expected"
+	}
+	return line
 }
 
 func describeChannels(channels []string) string {
