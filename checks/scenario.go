@@ -29,9 +29,10 @@ func (s Scenario) Title() string {
 
 // ScenarioSetting overrides the scenario that [Scope.Scenario] derives from the topology.
 var ScenarioSetting = &Setting[string]{
-	Key: "scenario",
-	Doc: "The platform's scenario: single-server, multi-server or ha. By default, it is determined from the inventory or " +
-		"by discovery.",
+	Key:  "scenario",
+	Flag: "scenario",
+	Doc: "Check against the requirements of `SCENARIO`: single-server, multi-server or ha. By default, it is determined " +
+		"from the inventory or by discovery.",
 	Sample: string(HA),
 	Check:  validateOptionalChoice(SingleServer, MultiServer, HA),
 }
@@ -62,13 +63,16 @@ func (s Scope) Scenario() Scenario {
 // IsSingleServer reports whether the platform is a single server, so that redundancy need not be checked.
 func (s Scope) IsSingleServer() bool { return s.Scenario() == SingleServer }
 
-// hasUndiscoveredNodes reports whether a partial discovery that found only one node must have missed others.
-// Without LDAP or a mailstore, a node is no platform on its own.
+// hasUndiscoveredNodes reports whether there must be other nodes than the only one that a partial discovery has found, or
+// whose roles the user has stated. Without LDAP or a mailstore, a node is no platform on its own.
 func hasUndiscoveredNodes(topology platform.Topology) bool {
 	lacks := func(component platform.Component) bool { return len(topology.NodesWith(component)) == 0 }
+	isIncomplete := lacks(platform.ComponentDirectory) || lacks(platform.ComponentMailstore)
 
-	return topology.IsPartlyDiscovered() && (topology.Discovery.HasMeshPeers || hasClusterGap(topology) ||
-		lacks(platform.ComponentDirectory) || lacks(platform.ComponentMailstore))
+	if len(topology.Nodes) == 1 && topology.Nodes[0].HasStatedRoles {
+		return isIncomplete
+	}
+	return topology.IsPartlyDiscovered() && (topology.Discovery.HasMeshPeers || hasClusterGap(topology) || isIncomplete)
 }
 
 // hasClusterGap reports whether a discovery found Patroni or Kafka, but not all of their members.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"slices"
 	"strings"
 
 	"carbonio-check/internal/words/hostlist"
@@ -14,17 +13,11 @@ import (
 
 // This file reads a list of host names that is given in place of an inventory, as in -i a.example.com,b.example.com.
 
-// isHostList applies Ansible's rule: the value has a comma, and names no file.
-func isHostList(source string) bool {
-	_, err := os.Stat(source)
-	return err != nil && strings.Contains(source, ",")
-}
-
 // rejectNamesWithoutComma returns an error for the first source that is neither a file nor a list, and may be meant as a list.
 func rejectNamesWithoutComma(sources []string) error {
 	for _, source := range sources {
 		isPath := strings.Contains(source, "/") && !strings.Contains(source, "://")
-		if _, err := os.Stat(source); err != nil && !isPath && !isHostList(source) {
+		if _, err := os.Stat(source); err != nil && !isPath && !hostlist.Is(source) {
 			return fmt.Errorf("%w; if you have no inventory, %s", err, hostlist.Advice(source))
 		}
 	}
@@ -33,23 +26,18 @@ func rejectNamesWithoutComma(sources []string) error {
 
 // readHostLists returns an inventory without Carbonio's groups that has the hosts of all lists.
 func readHostLists(lists []string) (*Inventory, error) {
-	if !xslices.All(lists, isHostList) {
+	if !xslices.All(lists, hostlist.Is) {
 		return nil, errors.New("a list of names cannot be combined with an inventory file; add the hosts to that file")
 	}
 
 	joined := strings.Join(lists, ",")
-	items := slices.DeleteFunc(xslices.Map(strings.Split(joined, ","), strings.TrimSpace), func(item string) bool { return item == "" })
+	items := hostlist.Split(joined)
 	if len(items) == 0 {
 		return nil, fmt.Errorf("the list %q names no host", joined)
 	}
 
-	// Reports repeat the list in commands, so it gets a form that needs no quotes.
-	canonical := strings.Join(items, ",")
-	if len(items) == 1 {
-		canonical += ","
-	}
-
-	parser := newInventoryParser(canonical)
+	// Reports repeat the list in commands.
+	parser := newInventoryParser(hostlist.Join(items))
 	parser.inventory.IsHostList = true
 	for _, item := range items {
 		// Carbonio knows a node by its full name, which a list cannot state beside an address.
@@ -69,7 +57,11 @@ func readHostLists(lists []string) (*Inventory, error) {
 // explainInvalidListItem returns the error for an item whose name, which is the part before any port, is no full host name.
 func explainInvalidListItem(item, name string) error {
 	advice := hostlist.Advice(item)
-	if _, err := netip.ParseAddr(name); err == nil || isValidDNSLabel(name) {
+	if _, err := netip.ParseAddr(name); err == nil {
+		return fmt.Errorf("%q is not a full hostname, and /etc/hosts has none for it; add its line there, or %s", item, advice)
+	}
+
+	if isValidDNSLabel(name) {
 		advice += "; if a node's name does not resolve yet, give its address in /etc/hosts or ~/.ssh/config"
 	}
 	return fmt.Errorf("%q is not a full hostname; %s", item, advice)

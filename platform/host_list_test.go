@@ -28,7 +28,8 @@ func TestWrongHostLists(t *testing.T) {
 	for source, want := range map[string]string{
 		",":                      "names no host",
 		"core,mbox":              `"core" is not a full hostname`,
-		"10.0.0.1,":              "give its address in /etc/hosts",
+		"10.0.0.1,":              "/etc/hosts has none for it",
+		"core,":                  "give its address in /etc/hosts",
 		"root@a.example.com,":    "-- --user NAME",
 		"mbox[1:2].example.com,": "each node's full name",
 		"-oProxy.example.com,":   "not a full hostname",

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"carbonio-check/internal/words/hostlist"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
@@ -30,7 +31,7 @@ func ReadInventory(paths ...string) (*Inventory, error) {
 	if err := rejectNamesWithoutComma(paths); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(paths, isHostList) {
+	if slices.ContainsFunc(paths, hostlist.Is) {
 		return readHostLists(paths)
 	}
 

@@ -13,6 +13,8 @@ import (
 type Node struct {
 	Name       string      `json:"name"` // Name is the fully qualified host name.
 	Components []Component `json:"components,omitempty"`
+	// HasStatedRoles is set if the user has named Components without an inventory.
+	HasStatedRoles bool `json:"has_stated_roles,omitempty"`
 
 	// Address is the address at which the other nodes reach this node. It is the zero value if it is unknown.
 	Address netip.Addr `json:"address,omitzero"`
@@ -90,7 +92,7 @@ type Topology struct {
 	HostList *Inventory `json:"host_list,omitempty"`
 
 	// Assumed records how the components were determined without an inventory. See [Topology.DescribeAssumption].
-	// It is empty if there is an inventory, a list of names or a discovery.
+	// It is empty if the user has given an inventory or a list of names, or if there is a discovery.
 	Assumed string `json:"assumed,omitempty"`
 }
 

@@ -54,7 +54,9 @@ func mergeNodes(finders []string, byNode map[string]Topology) []Node {
 
 	for _, finder := range finders {
 		if own, found := byNode[finder].Node(finder); found && len(own.Components) > 0 {
-			nodes[indexByName[strings.ToLower(finder)]].Components = own.Components
+			node := &nodes[indexByName[strings.ToLower(finder)]]
+			node.Components = own.Components
+			node.HasStatedRoles = own.HasStatedRoles
 		}
 	}
 	return nodes

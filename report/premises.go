@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/x/xslices"
@@ -81,25 +82,51 @@ func (p *terminalPage) drawPremises() {
 	}
 }
 
+// A verdictLimit is a line beside the verdict.
+type verdictLimit struct {
+	text string
+	// command settles what the text leaves open, and purpose says when or why to run it, as in "To decide". Both may be empty.
+	purpose, command string
+}
+
+// String returns the text with its command on one line.
+func (l verdictLimit) String() string {
+	if l.command == "" {
+		return l.text
+	}
+	return l.text + ". " + l.purpose + ", run: " + l.command
+}
+
 // describeVerdictLimits returns all lines beside the verdict, at their full length.
 func describeVerdictLimits(report Report) []string {
-	lines := describeVerdictWarnings(report)
+	limits := describeVerdictWarnings(report)
 	if versions := describeReminders(report); len(versions) > 0 {
-		lines = append(lines, versions[0])
+		limits = append(limits, report.withDecidingCommand(versions[0]))
 	}
-	return lines
+	return xslices.Map(limits, verdictLimit.String)
 }
 
 // describeVerdictWarnings returns the caveats, a line for each way of installing that will fail, and one for what was not
 // checked.
-func describeVerdictWarnings(report Report) []string {
-	lines := xslices.Map(report.Run.FailingMethods, func(failing preinstall.FailingMethod) string {
-		return failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
-	})
-	if unchecked := describeUnchecked(report); unchecked != "" {
-		lines = append(lines, unchecked)
+func describeVerdictWarnings(report Report) []verdictLimit {
+	limits := xslices.Map(report.Run.Caveats, report.describeCaveat)
+	for _, failing := range report.Run.FailingMethods {
+		text := failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
+		limits = append(limits, verdictLimit{text: text})
 	}
-	return slices.Concat(report.Run.Caveats, lines)
+	if unchecked := describeUnchecked(report); unchecked != "" {
+		limits = append(limits, verdictLimit{text: unchecked})
+	}
+	return limits
+}
+
+// describeCaveat returns the caveat. That of a guess gets the command that settles it.
+func (r Report) describeCaveat(caveat string) verdictLimit {
+	guess := r.Run.Guess
+	if caveat != guess.Caveat || guess.Flag == "" || !shell.IsPlain(guess.Value) {
+		return verdictLimit{text: caveat}
+	}
+	return verdictLimit{text: caveat, purpose: guess.Condition, command: r.checkCommand(scriptFile, guess.Flag, guess.Value)}
 }
 
 // describeUnchecked returns the line that names the omissions, and the nodes that were checked without root.

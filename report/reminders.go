@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"carbonio-check/internal/diagnosis/preinstall"
-	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -24,22 +23,12 @@ func (p *terminalPage) drawReminders(report Report) {
 	for i, text := range versions {
 		draft := *p
 		draft.Canvas = terminal.NewCanvas(p.term)
-		draft.drawVerdictLimit(text)
+		draft.drawVerdictLimit(verdictLimit{text: text})
 
 		if p.isVerbose || draft.RowCount(draft.Width()) <= maxReminderRows || i == len(versions)-1 {
-			p.drawVerdictLimit(text)
-			p.drawDecidingCommand(report)
+			p.drawVerdictLimit(report.withDecidingCommand(text))
 			return
 		}
-	}
-}
-
-func (p *terminalPage) drawDecidingCommand(report Report) {
-	const indent = len("  ! ")
-
-	if command := report.decidingCommand(); command != "" {
-		p.WriteLine(indent, plainSpan("To decide, run:"))
-		p.drawLines(indent+2, fixtext.Block{Kind: fixtext.Run, Lines: []string{command}})
 	}
 }
 

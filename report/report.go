@@ -85,6 +85,8 @@ type RunInfo struct {
 	// Scenario and Edition determine which requirements apply. The edition is empty if it is unknown.
 	Scenario checks.Scenario `json:"scenario,omitempty"`
 	Edition  checks.Edition  `json:"edition,omitempty"`
+	// IsScenarioGuessed is set if nothing but /etc/hosts suggests that the platform has several nodes.
+	IsScenarioGuessed bool `json:"-"`
 	// Discovery describes how the nodes were found. It is nil if they were not discovered.
 	Discovery *DiscoveryInfo `json:"discovery,omitempty"`
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.
@@ -102,8 +104,11 @@ type RunInfo struct {
 	Reminders []preinstall.Reminder `json:"reminders,omitempty"`
 	// FailingMethods lists the ways of installing that will fail, although their problems are only warnings.
 	FailingMethods []preinstall.FailingMethod `json:"failing_methods,omitempty"`
-	// Caveats are lines for below the verdict. They name the warnings with which the server may not work.
+	// Caveats are lines for below the verdict. They name the warnings with which the server may not work, and a guess that
+	// decides the verdict.
 	Caveats []string `json:"caveats,omitempty"`
+	// Guess says how to settle that guess.
+	Guess preinstall.Guess `json:"-"`
 }
 
 // An AnsibleLogin holds the login options of the Ansible that "carbonio-check fleet" ran.

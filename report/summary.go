@@ -236,10 +236,12 @@ func platformFacts(report Report) []string {
 	switch {
 	case len(vantages) > 1 && len(vantages) < len(report.Platform.Nodes):
 		facts = append(facts, fmt.Sprintf("data from %d of %s", len(vantages), nodeCount))
+	case report.Run.IsScenarioGuessed:
+		facts = append(facts, nodeCount+" (a guess)")
 	case len(report.Platform.Nodes) > 0:
 		facts = append(facts, nodeCount)
 	}
-	if scenario := report.Run.Scenario; scenario != "" && !report.hasInventoryWithoutRoles() {
+	if scenario := report.Run.Scenario; scenario != "" && !report.Run.IsScenarioGuessed && !report.hasInventoryWithoutRoles() {
 		facts = append(facts, scenario.Title())
 	}
 	if len(vantages) > 0 {

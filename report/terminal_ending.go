@@ -162,8 +162,14 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	}
 }
 
-func (p *terminalPage) drawVerdictLimit(limit string) {
-	p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+func (p *terminalPage) drawVerdictLimit(limit verdictLimit) {
+	const indent = len("  ! ")
+
+	p.drawMarked(indent, limit.text, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+	if limit.command != "" {
+		p.WriteLine(indent, plainSpan(limit.purpose+", run:"))
+		p.drawLines(indent+2, fixtext.Block{Kind: fixtext.Run, Lines: []string{limit.command}})
+	}
 }
 
 // drawRemoteExamples draws how to check the requested subjects from any machine, unless the run has done just that.

@@ -56,6 +56,11 @@ func (c undecidedCheck) reminder() preinstall.Reminder {
 	return preinstall.Reminder{Name: "whether " + c.id + ` fails in "all"`, Check: c.id, Reason: "that depends on " + english.List(c.needs)}
 }
 
+// withDecidingCommand returns the line of the reminders, with the command that decides the undecided checks.
+func (r Report) withDecidingCommand(reminders string) verdictLimit {
+	return verdictLimit{text: reminders, purpose: "To decide", command: r.decidingCommand()}
+}
+
 // decidingCommand returns the command that repeats the run with the checks that it lacks, or "" if it lacks none.
 func (r Report) decidingCommand() string {
 	if len(r.undecided) == 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"unicode"
@@ -40,6 +41,8 @@ func unknownNameError(suite checks.Suite, name string, known []string) error {
 	}
 
 	switch count := len(suggestions); {
+	case count == 0 && looksLikeHost(name):
+		message += fmt.Sprintf(`; if that is a node, write "-i %s,"`, name)
 	case count == 0:
 		message += "; see carbonio-check " + listCommand
 	case count > maxSuggestions:
@@ -48,6 +51,12 @@ func unknownNameError(suite checks.Suite, name string, known []string) error {
 		message += ": did you mean " + joinAlternatives(suggestions) + "?"
 	}
 	return errors.New(message)
+}
+
+// looksLikeHost reports whether a name has more dots than a check's ID, and could be a hostname or an address.
+func looksLikeHost(name string) bool {
+	_, err := netip.ParseAddr(name)
+	return strings.Count(name, ".") > 1 && (err == nil || platform.IsValidFQDN(name))
 }
 
 // findMeantName returns the known name that a word stands for, abbreviates or misspells, or "".

@@ -296,6 +296,6 @@ func TestTheLineOfAGuessedNeighbourOnlyWarns(t *testing.T) {
 	require.NotEmpty(t, problems)
 	for _, problem := range problems {
 		assert.Equal(t, checks.Warn, problem.Status, problem.Check.ID)
-		assert.Contains(t, problem.Remedy.String(), "scenario: single-server")
+		assert.Contains(t, problem.Remedy.String(), "--scenario single-server")
 	}
 }

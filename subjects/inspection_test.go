@@ -19,7 +19,7 @@ var (
 	lookingCommand = regexp.MustCompile(`^(` + strings.Join([]string{
 		`ansible-inventory|arping|carbonio-check|cat|curl|date|df|diff|dmesg|du|export CONSUL_HTTP_TOKEN|file|find|findmnt`,
 		`free|getent|grep|journalctl|ls|lsblk|namei|nc|openssl|pg_controldata|pg_lsclusters|pgrep|ping|postconf|ps|ss`,
-		`tail|timedatectl$|top -b|tracepath|uptime|vmstat|zgrep|zmlocalconfig`,
+		`tail|timedatectl( list-timezones)?$|top -b|tracepath|uptime|vmstat|zgrep|zmlocalconfig`,
 		`apt list|apt-get update --print-uris|dnf repolist|aws .* (ls|get-|list-)|carbonio (prov (-l )?g|core (get|list|test))\w*`,
 		`chronyd -[pQ]|consul (members|validate|maint$|kv get|acl token read|operator \w+ (get|list))|haproxy -c`,
 		`ip|iptables (-t nat )?-S|nft list|ufw status|kafka-\S+ .*--(describe|list)|mdadm --detail`,

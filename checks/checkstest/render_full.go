@@ -3,6 +3,7 @@ package checkstest
 // This file prints the fields that render.go leaves out. What a case does not print, no test protects.
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -18,6 +19,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 var fullFormat = caseFormat{finding: renderFindingInFull, findingOfVariant: renderFindingInFull, cluster: renderClusterInFull}
@@ -113,7 +115,10 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	for _, unit := range slices.Sorted(maps.Keys(marks.CrashLines())) {
 		p.add("crash of "+unit, marks.CrashLines()[unit]...)
 	}
-	p.add("would fail", marks.WouldFail())
+	if guess := marks.Guess(); guess != nil {
+		roles := xslices.Map(guess.Roles, platform.Component.Title)
+		p.add("rests on a guess", cmp.Or(strings.Join(slices.Concat(roles, guess.Hosts), ", "), "several nodes"))
+	}
 	p.add("bytes",
 		textIf(marks.OccupiedBytes() > 0, fmt.Sprintf("%d occupied", marks.OccupiedBytes())),
 		textIf(marks.DiskBytes() > 0, fmt.Sprintf("%d on the disk", marks.DiskBytes())))

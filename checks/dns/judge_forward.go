@@ -3,12 +3,14 @@ package dns
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
@@ -83,9 +85,35 @@ func (v probingNode) failDisputedAddress(node platform.Node, replies []resolverR
 		node.Name, node.Address, replies[0].describe()).
 		Got("%s", formatReplies(replies)).
 		Want("the same address in /etc/hosts and in DNS").
-		WithRemedy(compareWithHostsRemedy(node)).
+		WithRemedy(v.compareWithHostsRemedy(node)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name))
+
+	// If the node is only a guess, this becomes a warning, which still explains why the node does not respond.
+	finding.Marks.Add(mark.HeadsItsEffects)
 	return fault.DisputedAddress.On(node.Name).Mark(finding)
+}
+
+// findSwappedNode returns the node that has this node's address in DNS, while this node has that node's.
+func (v probingNode) findSwappedNode(node platform.Node) (platform.Node, bool) {
+	inDNS := v.onlyAddressInDNS(node.Name)
+	if node.AddressFrom != hostsPath || inDNS == node.Address {
+		return platform.Node{}, false
+	}
+
+	for _, other := range v.topology.Nodes {
+		if other.AddressFrom == hostsPath && other.Address == inDNS {
+			return other, v.onlyAddressInDNS(other.Name) == node.Address
+		}
+	}
+	return platform.Node{}, false
+}
+
+// onlyAddressInDNS returns the name's address in DNS, or the zero address if it has none or several.
+func (v probingNode) onlyAddressInDNS(name string) netip.Addr {
+	if addresses := xslices.SortedUnique(v.addressesInDNS(name)); len(addresses) == 1 {
+		return parseAddress(addresses[0])
+	}
+	return netip.Addr{}
 }
 
 // judgeWrongReplies returns the finding for a node that some resolvers resolve wrongly or not at all.
@@ -233,7 +261,7 @@ func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply
 	}
 
 	actual := v.interfaceAddressesOf(node)
-	if v.topology.HostList != nil && v.isOnlyInHostsFile(node) {
+	if v.topology.Inventory == nil && v.isOnlyInHostsFile(node) {
 		actual = []string{node.Address.String()}
 	}
 	return slices.Contains(actual, node.Address.String()) && !slices.ContainsFunc(actual, isPublicAddress) &&
@@ -254,14 +282,21 @@ func (v probingNode) disagreementRemedy(node platform.Node, reply resolverReply)
 
 	isConfirmed := slices.Contains(v.interfaceAddressesOf(node), address) && (len(listed) == 0 || slices.Equal(listed, []string{address}))
 	if !isConfirmed {
-		return compareWithHostsRemedy(node)
+		return v.compareWithHostsRemedy(node)
 	}
 	return aRecordRemedy(node, address, reply)
 }
 
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
-func compareWithHostsRemedy(node platform.Node) checks.Remedy {
+func (v probingNode) compareWithHostsRemedy(node platform.Node) checks.Remedy {
+	// Both nodes of a pair get the same remedy, so that they share an entry.
+	if other, isSwapped := v.findSwappedNode(node); isSwapped {
+		first, second := min(node.Name, other.Name), max(node.Name, other.Name)
+		return checks.Fixf("The addresses of %s and %s are swapped, in /etc/hosts or in DNS. Find out which address each "+
+			"machine has, and correct the wrong source.", first, second).
+			InspectOn(first, "ip -br addr")
+	}
 	return checks.Fixf("Compare the node's address in /etc/hosts and in DNS, and correct the one that is wrong.").
 		InspectHere("grep -nw %s /etc/hosts\n%s", node.Name, lookupCommand("A", node.Name))
 }
@@ -339,7 +374,8 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 		Got("%s in /etc/hosts\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in /etc/hosts and in DNS").
 		WithRemedy(v.disagreementRemedy(node, withAddress[differing])).
-		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
+		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name),
+			fault.DisputedAddress.On(node.Name).Ref())
 }
 
 // judgeForwardLookupConsistency returns a failure for each node whose name resolves to different addresses depending on

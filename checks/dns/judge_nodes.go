@@ -106,6 +106,11 @@ func (v probingNode) inViewOfSingleServer(node platform.Node, finding checks.Fin
 	if v.setup.isServer(node.Name) {
 		return v.withServerNameCauses(finding)
 	}
+	if v.setup.server != nil {
+		if _, isSwapped := v.findSwappedNode(node); isSwapped {
+			return finding // That is a mistake, whatever the two hosts are for.
+		}
+	}
 	return v.asNeighbourWarning(finding)
 }
 

@@ -520,7 +520,7 @@ var serverCases = map[string]serverCase{
 			"warn dns.forward mail.acme.net", "warn dns.hosts-agree mail.acme.net", "warn dns.reverse mail.acme.net",
 			"warn dns.reverse 203.0.113.10", "warn dns.mx acme.net",
 		},
-		shows: []string{"scenario: single-server", "public address=203.0.113.10"},
+		shows: []string{"--scenario single-server", "public address=203.0.113.10"},
 	},
 	"a neighbour, and the public address is not known": {
 		hostname: "mail.acme.lan", shape: behindNAT, moreHosts: "10.0.0.5 dc.acme.lan\n",
@@ -533,12 +533,12 @@ var serverCases = map[string]serverCase{
 	"a neighbour that is not in DNS": {
 		hasNoStub: true, moreHosts: "10.0.0.5 old.acme.net\n",
 		problems: []string{"warn dns.forward old.acme.net", "warn dns.reverse old.acme.net"},
-		shows:    []string{"scenario: single-server"},
+		shows:    []string{"--scenario single-server"},
 	},
 	"a node of a stated platform that is not in DNS": {
 		hasNoStub: true, moreHosts: "10.0.0.5 mbox1.acme.net\n", settings: checks.Settings{"scenario": "multi-server"},
 		problems: []string{"fail dns.forward mbox1.acme.net", "warn dns.reverse mbox1.acme.net"},
-		omits:    []string{"scenario: single-server"},
+		omits:    []string{"--scenario single-server"},
 	},
 }
 

@@ -254,8 +254,7 @@ func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 
 // localAnswerSkipReason is the message for a record that a single server's own resolver, such as dnsmasq, answers
 // without DNS. No other node needs the record, and a node cannot see past its resolver.
-const localAnswerSkipReason = "%s cannot be checked in DNS because the local resolver on this single server answers " +
-	"the query itself"
+const localAnswerSkipReason = "%s cannot be checked in DNS because the local resolver on this server answers the query itself"
 
 // unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS, or a
 // skip if a single server answered it itself. The subject argument names the record in the message.

@@ -37,6 +37,9 @@ func (f nodeHostsFile) judgeNodes(tally *checks.Tally, missing missingNodes) []c
 	if lacksSeveral {
 		findings = append(findings, summary)
 	}
+	if f.lacksAllOtherNodes() {
+		findings = append(findings, f.failForOtherNodes())
+	}
 
 	for _, node := range f.scope.Topology.Nodes {
 		name := strings.ToLower(node.Name)

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/platform"
 )
 
 // findWrongName returns what is wrong with the machine's name, if it needs another one.
@@ -54,11 +55,29 @@ func (f nodeHostsFile) isSelfNamed(node string) bool {
 	return f.scope.Topology.Assumed != "" && f.isOwningNode(node) && f.isOwningNode(f.Hostname)
 }
 
+// lacksAllOtherNodes reports whether --role shows that there must be other nodes, and the file names none. Without a domain
+// in the hostname, no line could have been recognized as a node's.
+func (f nodeHostsFile) lacksAllOtherNodes() bool {
+	return soleserver.IsListFromHostsFile(f.scope) && len(f.scope.Topology.Nodes) == 1 && !f.scope.IsSingleServer() &&
+		platform.IsValidFQDN(f.Vantage)
+}
+
+func (f nodeHostsFile) failForOtherNodes() checks.Finding {
+	_, domain, _ := strings.Cut(f.Vantage, ".")
+
+	return nodeEntriesCheck.Fail(f, "other nodes", "%s has no other host of %s, although the platform has several nodes", hostsPath, domain).
+		Want("a line for each node").
+		WithRemedy(checks.Fixf("Add a line with the address, the full name and the short name of each other node to /etc/hosts. " +
+			"If they are in another domain, list all nodes with -i NAME,NAME.")).
+		CausedBy(fault.WrongHostname.On(f.Vantage).Ref())
+}
+
 // softenForNeighbour returns the finding about the line of another host. If only /etc/hosts suggests that this host is a
-// node, the finding is at most a warning, and its line is not edited.
+// node, its line is not edited. The finding is then at most a warning, unless --role states that there are other nodes.
 func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) checks.Finding {
-	areNodesGuessed := f.scope.Topology.Assumed != "" && checks.ScenarioSetting.Value(f.scope) == ""
-	if !areNodesGuessed || !soleserver.MayBe(f.scope, f.Vantage) {
+	areNodesGuessed := f.scope.Topology.Assumed != "" && checks.ScenarioSetting.Value(f.scope) == "" && soleserver.MayBe(f.scope, f.Vantage)
+	isListed := soleserver.IsListFromHostsFile(f.scope)
+	if !areNodesGuessed && !isListed {
 		return finding
 	}
 	if _, wasProbed := f.interfaceAddresses[strings.ToLower(name)]; wasProbed || !f.isNodeName(name) {
@@ -66,5 +85,8 @@ func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) c
 	}
 
 	f.dropCorrection(finding)
+	if isListed {
+		return finding
+	}
 	return soleserver.AsWarning(f.scope, finding)
 }

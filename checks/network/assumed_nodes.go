@@ -9,6 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/hostlist"
 	"carbonio-check/platform"
 )
 
@@ -22,7 +24,7 @@ func assumedNodes(scope checks.Scope) []string {
 		ranProbes := slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool {
 			return strings.EqualFold(vantage.Node, node.Name)
 		})
-		if !ranProbes && soleserver.HasGuessedPeers(scope, node.Name) {
+		if !ranProbes && (soleserver.HasGuessedPeers(scope, node.Name) || soleserver.IsListFromHostsFile(scope)) {
 			names = append(names, node.Name)
 		}
 	}
@@ -35,7 +37,7 @@ func areOtherNodesAssumed(scope checks.Scope, node string) bool {
 }
 
 // explainAssumedNodes modifies the findings in place. A problem with the traffic to an assumed node then says that the
-// node is only assumed, and its remedy starts with how to correct that.
+// node is only assumed, and its remedy ends with how to correct that.
 func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 	assumed := assumedNodes(scope)
 	if len(assumed) == 0 {
@@ -62,20 +64,24 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 			continue // The problem may be between two nodes that both ran the checks.
 		}
 
-		finding.Remedy = howToLeaveOut(scope, silent).
-			Then(checks.Fixf("The rest of this fix applies only to hosts that will run Carbonio."), finding.Remedy.Or(finding.Check.Remedy))
+		finding.Remedy = finding.Remedy.Or(finding.Check.Remedy).Then(howToLeaveOut(scope, silent))
+		if finding.Status == checks.Fail && areOtherNodesAssumed(scope, scope.Self().Node) {
+			finding.Marks.SetGuess(mark.Guess{Hosts: silent})
+		}
 	}
 }
 
 // howToLeaveOut returns the advice for a run without the hosts.
 func howToLeaveOut(scope checks.Scope, hosts []string) checks.Remedy {
 	others := slices.DeleteFunc(platform.NodeNames(scope.Topology.Nodes), func(name string) bool { return slices.Contains(hosts, name) })
-	if len(others) > 1 {
-		return checks.Fixf(`To leave %s out, list only Carbonio's nodes, as in "-i %s". If this is the only server, set `+
-			`"scenario: single-server" in the configuration (-c).`, hosts[0], strings.Join(others, ","))
+	switch {
+	case len(others) > 1:
+		return checks.Fixf(`If Carbonio will not run on %s, list only its nodes, as in "-i %s".`, hosts[0], hostlist.Join(others))
+	case soleserver.IsListFromHostsFile(scope):
+		return checks.Fixf("If Carbonio will run on other hosts than those in /etc/hosts, list its nodes with -i NAME,NAME.")
 	}
-	return checks.Fixf(`To leave the other hosts out, set "scenario: single-server" in the configuration (-c). If Carbonio ` +
-		"will have several nodes, list them with -i NAME,NAME.")
+	return checks.Fixf(`If Carbonio will run on other hosts than those in /etc/hosts, list its nodes with -i NAME,NAME. ` +
+		`If this is the only server, add "--scenario single-server".`)
 }
 
 // referToNode returns the words for a node that the message has named. They repeat its name only if the message also

@@ -41,6 +41,8 @@ var pingCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
 	Limits: []string{
+		"If several services fail between two nodes that have not pinged each other, this check reports that only in a run " +
+			"that also checks those services.",
 		"Without root, pings need the sysctl net.ipv4.ping_group_range. If it does not allow them, traceroute packets " +
 			"show which nodes are up.",
 	},

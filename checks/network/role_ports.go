@@ -76,9 +76,10 @@ func rolePortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 	return targets, err
 }
 
-// hasUnknownRoles reports whether the platform has several nodes, and nothing says what they will run.
+// hasUnknownRoles reports whether the platform has several nodes, and nothing says what some of them will run.
 func (p *platformIndex) hasUnknownRoles() bool {
-	return len(p.nodes) > 1 && !p.anyInstalled && soleserver.MayBe(p.scope, p.nodes[0].Name) && !p.scope.IsSingleServer()
+	hasNoRoles := func(node *indexedNode) bool { return soleserver.MayBe(p.scope, node.Name) }
+	return len(p.nodes) > 1 && !p.anyInstalled && slices.ContainsFunc(p.nodes, hasNoRoles) && !p.scope.IsSingleServer()
 }
 
 // withRolePortsLeft returns the remedy for a firewall, followed by what it leaves closed while the roles are unknown.
@@ -150,7 +151,7 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 // skipRolePorts returns the finding for ports that remain to be checked. It names the nodes that close some.
 func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
 	const maxNames = 3
-	reminder := soleserver.Reminder("the components' ports")
+	reminder := soleserver.InventoryReminder("the components' ports")
 	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
 
 	var nodes []string

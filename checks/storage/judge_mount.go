@@ -21,12 +21,12 @@ type mountLayout struct {
 	rootFilesystem filesystemData
 	isMailstore    bool
 	isInstalled    bool
-	// wantsSeparateOpt is not set on a node that is, or may be, a single server. The size of its disk is checked instead.
+	// wantsSeparateOpt is not set on a single server. The size of its disk is checked instead.
 	wantsSeparateOpt bool
 	// requiresSeparateOpt is set in the HA scenario, the only one for which the manual demands a separate /opt.
 	requiresSeparateOpt bool
-	// isOneOfListed is set if a list of names leaves open whether the node is a mailstore.
-	isOneOfListed bool
+	// mayBeMailstore is set if a list of names, or the guess from /etc/hosts, leaves open whether the node is a mailstore.
+	mayBeMailstore bool
 }
 
 func (l mountLayout) isOptOnRootDevice() bool { return l.OptMount.Device == l.RootMount.Device }
@@ -50,9 +50,9 @@ func judgeLayout(
 		mountLayoutData:     data,
 		isMailstore:         scope.Node(result.Vantage).Has(platform.ComponentMailstore),
 		isInstalled:         scope.Vantage(result.Vantage).Phase != checks.Preinstall,
-		wantsSeparateOpt:    !scope.IsSingleServer() && !soleserver.IsScenarioGuessed(scope, result.Vantage),
+		wantsSeparateOpt:    !scope.IsSingleServer(),
 		requiresSeparateOpt: scope.Scenario() == checks.HA,
-		isOneOfListed:       soleserver.IsOneOfListed(scope, result.Vantage),
+		mayBeMailstore:      soleserver.IsOneOfListed(scope, result.Vantage) || soleserver.IsScenarioGuessed(scope, result.Vantage),
 	}
 	for _, filesystem := range filesystems {
 		if filesystem.Target.Ask.Device == data.RootMount.Device {
@@ -167,7 +167,7 @@ func (l mountLayout) judgeNotSeparate(verdict verdictFunc, format string, args .
 	switch {
 	case !l.wantsSeparateOpt:
 		return optMountCheck.Skip(l, optDir, "a single server needs no separate /opt")
-	case l.isOneOfListed && !l.requiresSeparateOpt:
+	case l.mayBeMailstore && !l.requiresSeparateOpt:
 		return optMountCheck.Skip(l, optDir, "only a mailstore needs a separate /opt, and the roles are unknown")
 	}
 	return verdict(l, optDir, format, args...)

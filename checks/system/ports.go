@@ -51,7 +51,7 @@ func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) [
 	needs := "the node's components need"
 	hasUnknownRoles := soleserver.MayBe(result.Scope, result.Vantage)
 	if hasUnknownRoles {
-		needs = "a single server needs"
+		needs = "any component may need"
 	}
 
 	current := in.stageOf(result.Vantage)

@@ -120,7 +120,8 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%g GB", profile.MemoryGB) })
 
 	// Without an inventory, a new server is only assumed to get Carbonio Files, so the floor decides.
-	isAssumed := minimum.Floor.Applies() && result.Scope.Topology.Inventory == nil && len(result.Scope.Topology.Nodes) == 1
+	isAssumed := minimum.Floor.Applies() && result.Scope.Topology.Inventory == nil && len(result.Scope.Topology.Nodes) == 1 &&
+		!result.Scope.Node(node).HasStatedRoles
 	isTooSmallForFiles := result.Scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB)
 
 	floorFailure, isBelowFloor := judgeMemoryFloor(result, minimum)

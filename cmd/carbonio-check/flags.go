@@ -19,7 +19,6 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/reporting"
-	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -50,6 +49,9 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
 		"Read the nodes from the Ansible inventory at `PATH`, which is a file, a directory, or hostnames with commas. Can be repeated")
 	flags.StringVar(&opts.NodeName, "as", "", "Treat this machine as the inventory host `NAME`. Default: its full hostname")
+	flags.StringSliceVar(&opts.Roles, "role", nil,
+		"Before the installation and without an inventory, check this node for `ROLES`, such as mailstore,mta. "+
+			"Unless -i lists the nodes, they are the hosts of this domain in /etc/hosts")
 	flags.BoolVar(&opts.NoDiscovery, "no-discovery", false,
 		"Do not search LDAP and the cluster configuration for other nodes when there is no inventory")
 	flags.StringVar((*string)(&opts.Phase), "phase", "",
@@ -60,7 +62,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	addSystemConfigFlag(cmd, &opts.ConfigPaths)
 	noConfig := flags.Bool("no-config", false, "Read no configuration file, not even the default one")
 	opts.FlagSettings = checks.Settings{}
-	addDomainFlag(flags, opts.FlagSettings)
+	addStatementFlags(flags, suite, opts.FlagSettings)
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
 		"Skip `CHECK`, or a whole subject. Can be repeated. Because the run is then incomplete, the overall result is "+
 			"PASSED or FAILED instead of READY or NOT READY")
@@ -84,6 +86,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	help.GroupFlags(flags, timingFlagGroup)
 
 	_ = cmd.RegisterFlagCompletionFunc("skip", completeCheckNames(suite))
+	completeFlagValues(cmd, "role", observe.RoleWords()...)
 	setFlagChoices(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
@@ -93,64 +96,6 @@ func addServersFlag(flags *pflag.FlagSet, opts *observe.Options) {
 		"With kafka, postgres or ldap, check the cluster of the servers in `LIST` from any machine. The list has the form "+
 			"HOST[:PORT],… with the port of Kafka's clients (9092), Patroni's REST API (8008) or LDAP (389)")
 	help.GroupFlags(flags, selectionFlagGroup)
-}
-
-// addDomainFlag adds --domain, which stores its value in settings.
-func addDomainFlag(flags *pflag.FlagSet, settings checks.Settings) {
-	flags.Var(domainValue(settings), mailsetup.Domain.Flag, mailsetup.Domain.Doc)
-}
-
-// A domainValue stores the value of --domain under the setting's key, to override the configuration, and under the flag's
-// name, by which reports show its origin and fleet passes it on.
-type domainValue checks.Settings
-
-func (v domainValue) Set(domain string) error {
-	if domain != "" {
-		v[mailsetup.Domain.Key] = domain
-		v["--"+mailsetup.Domain.Flag] = domain
-	}
-	return mailsetup.Domain.Check(domain)
-}
-
-func (v domainValue) String() string {
-	domain, _ := v[mailsetup.Domain.Key].(string)
-	return domain
-}
-
-func (domainValue) Type() string { return "string" }
-
-// addSettingFlags adds the remaining flags that the check modules declare for their settings, such as --trace. Call the
-// returned function after the command line has been parsed, to get the settings that the user gave as flags.
-func addSettingFlags(flags *pflag.FlagSet, suite checks.Suite) func() checks.Settings {
-	boolFlags := map[string]*bool{}
-	stringFlags := map[string]*string{}
-	for _, setting := range suite.Settings() {
-		info := setting.About()
-		if info.Flag == "" || flags.Lookup(info.Flag) != nil {
-			continue
-		}
-
-		if _, isString := info.Default.(string); isString {
-			stringFlags[setting.Name()] = flags.String(info.Flag, "", info.Doc)
-		} else {
-			boolFlags[setting.Name()] = flags.Bool(info.Flag, false, info.Doc)
-		}
-	}
-
-	return func() checks.Settings {
-		given := checks.Settings{}
-		for name, value := range boolFlags {
-			if *value {
-				given[name] = true
-			}
-		}
-		for name, value := range stringFlags {
-			if *value != "" {
-				given[name] = *value
-			}
-		}
-		return given
-	}
 }
 
 // addReportFlags adds the flags of a command that writes a report. cmd.RunE must be set.

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,8 +57,8 @@ are still checked.`,
 	flags := cmd.Flags()
 	addProbeFlags(cmd, suite, &opts.Probes)
 	flags.Lookup("deadline").Usage = "Stop the run and clean up after `DURATION`. Default: 10m"
-	// The flags --root and --as describe a single node, so the help of fleet leaves them out.
-	hideFlags(cmd, "root", "as", "no-discovery")
+	// These flags describe a single node, so the help of fleet leaves them out.
+	hideFlags(cmd, "root", "as", "role", "no-discovery")
 
 	flags.BoolVar(&opts.Listen, "listen", false,
 		"Before installation, listen on Carbonio's ports on each node to test the connections end to end")
@@ -81,10 +82,18 @@ func checkFleet(
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
 		return app.UsageError{Err: err}
 	}
+	if len(opts.Probes.Roles) > 0 {
+		return app.UsageError{Err: errors.New("--role describes one node, so fleet needs an inventory to know the roles")}
+	}
 	if reportOpts.HasFormat("script") {
 		return app.UsageError{Err: report.ErrSeveralNodes}
 	}
 	reportOpts.Timer = notify.FleetTimer
+
+	var err error
+	if opts.Probes.InventoryPaths, err = observe.NameListedHosts(opts.Probes.InventoryPaths); err != nil {
+		return err
+	}
 
 	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
 		opts.Probes.Deadline, opts.Probes.RoundTrips = timeLimit, roundTrips

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
+	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 )
 
@@ -30,6 +31,11 @@ For details on the bucket, the access keys and the requirements, run
 			}
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return fmt.Errorf("unexpected argument %s; options for ansible-playbook must follow --", args[0])
+			}
+
+			var err error
+			if opts.InventoryPaths, err = observe.NameListedHosts(opts.InventoryPaths); err != nil {
+				return err
 			}
 
 			opts.AnsibleArgs = args

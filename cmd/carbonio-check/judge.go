@@ -58,7 +58,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	addReleaseFlag(cmd, &opts.read.Release)
 	addConfigFlag(cmd, &opts.read.ConfigPaths)
 	opts.read.FlagSettings = checks.Settings{}
-	addDomainFlag(cmd.Flags(), opts.read.FlagSettings)
+	addStatementFlags(cmd.Flags(), suite, opts.read.FlagSettings)
 	addDeadlineFlag(cmd, &opts.deadline)
 	addDebugFlag(cmd)
 	help.GroupFlags(cmd.Flags(), "Evaluation")

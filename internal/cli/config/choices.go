@@ -1,11 +1,17 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
+
+// CanonicalValue returns the value of a flag in the spelling that a configuration file would give its setting.
+func CanonicalValue(setting *checks.Setting[string], typed string) string {
+	return cmp.Or(canonicalChoice(specForSetting(setting), typed), typed)
+}
 
 // canonicalChoice returns the value of an enumeration that the user means, or "" if there is none. People copy such
 // values from reports, so it ignores case and also accepts titles, such as "Community Edition" for "community".

@@ -71,7 +71,7 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 // isFromFlag is set if the name was given with --as.
 func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
 	if !isFromFlag && topology.HostList != nil {
-		return fmt.Errorf("this machine's hostname, %s, is not in the list. If it is one of the nodes, add --as NAME. "+
+		return fmt.Errorf("this machine's hostname, %s, is not in the list. If it is one of the nodes, add it there, or add --as NAME. "+
 			"Otherwise, run carbonio-check fleet -i %s to check the nodes from here. "+
 			"Without SSH, you can check kafka, postgres or ldap with an inventory file or with --servers HOST", name, inventoryPath)
 	}

@@ -37,6 +37,8 @@ type Options struct {
 
 	// NodeName is this node's name in the inventory (--as). If it is empty, the hostname is used.
 	NodeName string
+	// Roles holds the words of --role, which name this node's components.
+	Roles []string
 	// Phase is the value of --phase. If it is empty, the phase depends on whether Carbonio is installed.
 	Phase checks.Phase
 	// UpgradeTo is the target release of --phase upgrade.
@@ -89,6 +91,9 @@ func (o Options) Validate() error {
 
 	if _, err := platform.ParseRelease(o.UpgradeTo); err != nil && o.UpgradeTo != "" {
 		return fmt.Errorf("--to: %w", err)
+	}
+	if _, err := parseRoles(o.Roles); err != nil {
+		return err
 	}
 	if err := ValidateTimeLimits(o.Timeout, o.Deadline); err != nil {
 		return err

@@ -30,7 +30,7 @@ func (o Options) validateServers() error {
 	case o.HasInventory():
 		return errors.New("--servers cannot be used with -i, because both name the servers")
 	case !o.allowsRemoteRun():
-		return errors.New("--servers checks a running cluster and nothing on this machine, so leave out --as, --root, --phase and upgrade")
+		return errors.New("--servers checks a running cluster and nothing on this machine, so leave out --as, --role, --root, --phase and upgrade")
 	case o.NoDiscovery:
 		return errors.New("--servers cannot be used with --no-discovery, because a cluster is judged with all of its members")
 	}
@@ -39,7 +39,8 @@ func (o Options) validateServers() error {
 
 // allowsRemoteRun reports whether no option describes this machine as a node.
 func (o Options) allowsRemoteRun() bool {
-	return o.NodeName == "" && o.FleetRequest == nil && !o.readsAnotherRoot() && (o.Phase == "" || o.Phase == checks.Health)
+	return o.NodeName == "" && len(o.Roles) == 0 && o.FleetRequest == nil && !o.readsAnotherRoot() &&
+		(o.Phase == "" || o.Phase == checks.Health)
 }
 
 // parseServers returns the value of --servers for the one cluster that is selected.
@@ -100,7 +101,7 @@ func (b scopeBuilder) resolveRemoteNodes(ctx context.Context, topology platform.
 	var mutex sync.Mutex
 	loopbackByName := map[string]netip.Addr{}
 
-	topology = topology.ResolveAddresses(platform.AddressesByHostName(b.readHostsFile()), func(name string) ([]netip.Addr, error) {
+	topology = topology.ResolveAddresses(platform.AddressesByHostName(readHostsFile(b.host)), func(name string) ([]netip.Addr, error) {
 		addresses, err := b.host.Network.Lookup(ctx, name)
 		if loopbacks := xslices.Filter(addresses, netip.Addr.IsLoopback); len(loopbacks) > 0 {
 			mutex.Lock()

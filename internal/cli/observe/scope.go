@@ -17,6 +17,7 @@ import (
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/stage"
@@ -82,6 +83,11 @@ func BuildScope(
 	}
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
+
+	// On a healthy network, that check would otherwise have nothing to show to somebody who has asked for it.
+	if slices.Contains(selection.RequestedNames(), checkid.NetworkPath) {
+		scope.Settings["--trace"] = true
+	}
 	return scope, host, nil
 }
 
@@ -142,6 +148,9 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}
 
 	hostname := b.nameForInventoryLookup(ctx)
+	if inventory, err = b.withThisMachine(inventory, hostname); err != nil {
+		return checks.Scope{}, err
+	}
 	if b.mayRunRemotely(inventory) {
 		if _, isNode := findNodeName(inventory.Topology(), hostname); !isNode {
 			return b.buildOutsideInventory(ctx, inventory)
@@ -176,6 +185,11 @@ func (b scopeBuilder) buildForNode(ctx context.Context, hostname string, invento
 
 	var topology platform.Topology
 	if vantage.Node, topology, err = b.loadTopology(ctx, hostname, inventory, installed); err != nil {
+		return checks.Scope{}, err
+	}
+
+	isRunning := len(installed) > 0 || vantage.Stage == stage.Running
+	if topology, err = b.withStatedRoles(topology, vantage.Node, isRunning); err != nil {
 		return checks.Scope{}, err
 	}
 
@@ -311,7 +325,7 @@ func (b scopeBuilder) loadTopology(
 	resolveCtx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 
-	hostsLines := b.readHostsFile()
+	hostsLines := readHostsFile(b.host)
 	if inventory == nil && b.shouldDiscover(installed) {
 		return nodeName, b.discoverTopology(ctx, nodeName, installed, hostsLines), nil
 	}
@@ -345,9 +359,9 @@ func (b scopeBuilder) loadTopology(
 	return nodeName, topology, nil
 }
 
-func (b scopeBuilder) readHostsFile() []platform.HostsLine {
+func readHostsFile(host checks.Host) []platform.HostsLine {
 	// The error is ignored, because the check "hosts.syntax" reports an unreadable /etc/hosts.
-	content, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
+	content, _ := host.ReadUpTo("etc/hosts", maxHostsFileBytes)
 	return platform.ParseHosts(content)
 }
 
@@ -418,5 +432,5 @@ func (b scopeBuilder) loadInventory() (*platform.Inventory, error) {
 	case len(b.opts.InventoryPaths) == 0:
 		return nil, nil
 	}
-	return platform.ReadInventory(b.opts.InventoryPaths...)
+	return platform.ReadInventory(nameListedHosts(b.host, b.opts.InventoryPaths)...)
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/upgrade"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -27,7 +28,8 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
 	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
-	header.Caveats = preinstall.ListCaveats(record.Scope, judgement.Findings, judgement.Incidents.Open)
+	header.Guess = preinstall.FindGuess(record.Scope, judgement.Findings, judgement.Incidents.Open)
+	header.Caveats = preinstall.ListCaveats(record.Scope, judgement.Findings, judgement.Incidents.Open, header.Guess)
 	explainConfiguredSkips(suite, record, &header, &judgement.Coverage)
 	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
 }
@@ -74,6 +76,8 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 		Skipped:     record.Asked.SkippedNames(),
 		Notes:       slices.Concat(record.Notes, scope.Notes, record.UnknownMaintenanceNodeNotes()),
 	}
+
+	run.IsScenarioGuessed = soleserver.IsScenarioGuessed(scope, scope.Self().Node)
 
 	if !scope.Upgrade.IsZero() {
 		run.Upgrade = scope.Upgrade.String()

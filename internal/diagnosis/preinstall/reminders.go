@@ -62,11 +62,11 @@ func ListReminders(scope checks.Scope, findings []checks.Finding) []Reminder {
 
 	vantages := scope.PlatformVantages()
 	if len(vantages) > 0 && xslices.All(vantages, func(v checks.Vantage) bool { return v.Phase == checks.Preinstall }) {
-		if len(vantages) == 1 && len(scope.Topology.Nodes) > 1 && scope.Topology.InventoryOrList() != nil {
-			l.add(checks.SystemOSID, mark.Reminder{Name: "the other nodes", Reason: `"fleet" checks them all`})
+		if len(vantages) == 1 {
+			l.addOtherNodes()
 		}
-		if soleserver.IsOneOfListed(scope, vantages[0].Node) {
-			l.addRoles()
+		if soleserver.MayBe(scope, vantages[0].Node) {
+			l.addRoles(vantages[0].Node)
 		}
 		l.addBucket(vantages[0].Node)
 		l.addLaterSettings()
@@ -149,15 +149,33 @@ func (l *reminderList) addCertificate() {
 	}
 }
 
-// addRoles adds what a list of names leaves open, apart from the ports.
-func (l *reminderList) addRoles() {
-	l.add(checkid.SystemMemory, soleserver.Reminder("the components' sizes"))
-	l.add(checkid.StorageSize, soleserver.Reminder("the components' sizes"))
-	if !xslices.All(l.findingsByCheck[checkid.StorageOptMount], func(f *checks.Finding) bool { return f.Target == "" || wasTried(f) }) {
-		l.add(checkid.StorageOptMount, soleserver.Reminder("a mailstore's /opt"))
+// addOtherNodes adds the nodes that a run on only one of them has not examined.
+func (l *reminderList) addOtherNodes() {
+	const name = "the other nodes"
+
+	switch topology := l.scope.Topology; {
+	case len(topology.Nodes) > 1 && topology.InventoryOrList() != nil:
+		l.add(checks.SystemOSID, mark.Reminder{Name: name, Reason: `"fleet" checks them all`})
+	case len(topology.Nodes) == 1 && topology.Inventory == nil && !l.scope.IsSingleServer():
+		l.add(checks.SystemOSID, mark.Reminder{Name: name, Reason: "none is known", Hint: "list them with -i"})
 	}
-	if l.isConfigured("policy.users") {
-		l.add(checkid.StorageSize, soleserver.Reminder("policy.users"))
+}
+
+// addRoles adds what unknown roles leave open, apart from the ports.
+func (l *reminderList) addRoles(node string) {
+	remind := func(checkID, name string) { l.add(checkID, soleserver.Reminder(l.scope, name)) }
+
+	// Any other node has been compared with the sizes for all components.
+	isListed := soleserver.IsOneOfListed(l.scope, node)
+	if isListed {
+		remind(checkid.SystemMemory, "the components' sizes")
+		remind(checkid.StorageSize, "the components' sizes")
+	}
+	if !xslices.All(l.findingsByCheck[checkid.StorageOptMount], func(f *checks.Finding) bool { return f.Target == "" || wasTried(f) }) {
+		remind(checkid.StorageOptMount, "a mailstore's /opt")
+	}
+	if isListed && l.isConfigured("policy.users") {
+		remind(checkid.StorageSize, "policy.users")
 	}
 }
 

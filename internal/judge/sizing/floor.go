@@ -47,7 +47,7 @@ func floorFor(scope checks.Scope, node string, profile platform.Profile) Floor {
 	}
 
 	switch {
-	case len(scope.Topology.Nodes) == 1:
+	case soleserver.IsAlone(scope):
 		floor.Mailstore = "a single server"
 	case scope.Node(node).Has(platform.ComponentMailstore):
 		floor.Mailstore = "a mailstore"

@@ -20,6 +20,9 @@ var SourceCommunity = platform.Source{
 
 var communityProfile = platform.Profile{Name: "Community Edition", CPUs: 4, MemoryGB: 16, DiskGB: 50}
 
+// severalNodes is a platform to which the profiles of the roles apply, and not that of a single server.
+var severalNodes = platform.Topology{Nodes: make([]platform.Node, 2)}
+
 // A Minimum is the hardware that a node needs. A size of 0 means that there is no minimum.
 type Minimum struct {
 	// Profile holds the sizes below which the node gets a warning. If the roles are unknown, they are a single server's,
@@ -47,6 +50,9 @@ func MinimumFor(scope checks.Scope, node string) Minimum {
 	if soleserver.MayBe(scope, node) {
 		minimum := singleServerMinimum(scope)
 		minimum.HasUnknownRoles = true
+		if !minimum.IsCommunity && !hasOwnProfiles(scope) {
+			minimum.Name = "all components"
+		}
 		smallest := smallestRole(profiles, minimum.Profile)
 		if soleserver.IsOneOfListed(scope, node) {
 			minimum = Minimum{Profile: smallest, isSmallestRole: true}
@@ -57,8 +63,8 @@ func MinimumFor(scope checks.Scope, node string) Minimum {
 		return minimum
 	}
 
-	minimum := Minimum{Profile: platform.SizingProfileFor(profiles, scope.Node(node), scope.Topology)}
-	if len(scope.Topology.Nodes) == 1 {
+	minimum := Minimum{Profile: platform.SizingProfileFor(profiles, scope.Node(node), severalNodes)}
+	if soleserver.IsAlone(scope) {
 		minimum = singleServerMinimum(scope)
 	}
 	minimum.Floor = floorFor(scope, node, minimum.Profile)
@@ -90,8 +96,6 @@ func singleServerMinimum(scope checks.Scope) Minimum {
 // smallestRole returns, for each resource, the least that a single server or a node with one role needs.
 // It takes the roles from the built-in profiles, because a role that the user's profiles omit has no minimum.
 func smallestRole(profiles []platform.Profile, singleServer platform.Profile) platform.Profile {
-	severalNodes := platform.Topology{Nodes: make([]platform.Node, 2)}
-
 	smallest := singleServer
 	smallest.Name = "the smallest component"
 	for _, builtIn := range platform.DefaultSizingProfiles {
@@ -107,7 +111,7 @@ func smallestRole(profiles []platform.Profile, singleServer platform.Profile) pl
 	return smallest
 }
 
-// IsForSingleServer reports whether [Minimum.Describe] names a single server rather than the node's components.
+// IsForSingleServer reports whether the sizes are those of a single server, and not those of the node's own components.
 func (m Minimum) IsForSingleServer() bool {
 	return m.HasUnknownRoles || m.IsCommunity || m.hasAdvanced()
 }
@@ -117,16 +121,20 @@ func (m Minimum) hasAdvanced() bool { return m.advanced.Name != "" }
 // Describe returns a clause that states the minimum of one resource, such as "its components need 8 GB".
 // The function size words that resource of a profile.
 func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
+	server := "a single server"
+	if m.HasUnknownRoles {
+		server = "a node with all components"
+	}
+
 	switch {
 	case m.IsCommunity && m.hasAdvanced():
-		return checks.Textf("a single server needs %s for Community Edition or %s for Carbonio Advanced",
-			size(m.Profile), size(m.advanced))
+		return checks.Textf("%s needs %s for Community Edition or %s for Carbonio Advanced", server, size(m.Profile), size(m.advanced))
 	case m.IsCommunity:
-		return checks.Textf("a single server needs %s to run Community Edition", size(m.Profile))
+		return checks.Textf("%s needs %s to run Community Edition", server, size(m.Profile))
 	case m.hasAdvanced():
-		return checks.Textf("a single server needs %s to run Carbonio Advanced", size(m.Profile))
+		return checks.Textf("%s needs %s to run Carbonio Advanced", server, size(m.Profile))
 	case m.HasUnknownRoles:
-		return checks.Textf("a single server needs %s", size(m.Profile))
+		return checks.Textf("%s needs %s", server, size(m.Profile))
 	case m.isSmallestRole:
 		return checks.Textf("the smallest component needs %s", size(m.Profile))
 	}

@@ -2,11 +2,9 @@ package soleserver
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -44,18 +42,43 @@ func IsScenarioGuessed(scope checks.Scope, node string) bool {
 	return HasGuessedPeers(scope, node) && checks.ScenarioSetting.Value(scope) == "" && len(scope.Vantages) == 1
 }
 
-// HowToNameRoles returns the end of the remedy for a warning that [MayBe] makes necessary.
-func HowToNameRoles(scope checks.Scope) checks.Remedy {
-	if scope.Topology.HostList != nil {
-		return checks.Fixf("Only some components need this. To check only their nodes, name the components in an inventory (-i).")
-	}
-	return checks.Fixf(`If this is the only server, set "scenario: single-server" in the configuration (-c). ` +
-		"Otherwise name each node's components in an inventory (-i).")
+// IsListFromHostsFile reports whether --role has made the hosts in /etc/hosts a list of names.
+func IsListFromHostsFile(scope checks.Scope) bool {
+	return scope.Topology.HostList != nil && scope.Topology.Assumed != ""
 }
 
-// Reminder returns the note on something that cannot be checked while the roles are unknown.
-func Reminder(name string) mark.Reminder {
-	return mark.Reminder{Name: name, Reason: "components unknown", Hint: "use an inventory"}
+// IsAlone reports whether the topology has one node, which is not known to need others.
+func IsAlone(scope checks.Scope) bool {
+	nodes := scope.Topology.Nodes
+	return len(nodes) == 1 && (!nodes[0].HasStatedRoles || scope.IsSingleServer())
+}
+
+// CanStateRoles reports whether the run can be repeated with --role, because it has examined one node.
+func CanStateRoles(scope checks.Scope) bool { return len(scope.Vantages) == 1 }
+
+// HowToNameRoles returns the end of the remedy for a warning that [MayBe] makes necessary.
+func HowToNameRoles(scope checks.Scope) checks.Remedy {
+	switch {
+	case !CanStateRoles(scope):
+		return checks.Fixf("Only some components need this. To check only their nodes, name the components in an inventory (-i).")
+	case !IsScenarioGuessed(scope, scope.Self().Node):
+		return checks.Fixf("Only some roles need this. To check only this node's roles, name them with --role.")
+	}
+	return checks.Fixf(`If the platform has several nodes, name this one's roles with --role. If this is the only server, ` +
+		`add "--scenario single-server".`)
+}
+
+// Reminder returns the note on something that cannot be checked while the node's own roles are unknown.
+func Reminder(scope checks.Scope, name string) mark.Reminder {
+	if CanStateRoles(scope) {
+		return mark.Reminder{Name: name, Reason: "needs --role"}
+	}
+	return InventoryReminder(name)
+}
+
+// InventoryReminder returns the note on something that cannot be checked until the roles of all nodes are known.
+func InventoryReminder(name string) mark.Reminder {
+	return mark.Reminder{Name: name, Reason: "needs an inventory"}
 }
 
 // WithHowToNameRoles returns the finding with [HowToNameRoles] at the end of its remedy.
@@ -74,7 +97,7 @@ func AsWarning(scope checks.Scope, finding checks.Finding, roles ...platform.Com
 	if finding.Status == checks.Fail {
 		finding.Status = checks.Warn
 		finding.MayBeConsequence = true
-		finding.Marks.SetWouldFail(describeAffected(scope, finding.Vantage, roles))
+		finding.Marks.SetGuess(mark.Guess{Roles: roles})
 	}
 
 	finding.Remedy = slices.Clone(finding.Remedy)
@@ -90,17 +113,4 @@ func AsSkip(problem checks.Finding) checks.Finding {
 	skip := problem.Check.Skip(checks.Inferred(problem.Vantage), problem.Target, "%s; this matters only for the %s role", problem.Message, role)
 	skip.Marks.Add(mark.OtherNodeMayServe)
 	return skip
-}
-
-// describeAffected returns a noun phrase for the servers that have one of the roles.
-func describeAffected(scope checks.Scope, node string, roles []platform.Component) string {
-	if len(roles) == 0 {
-		return "a platform of several nodes"
-	}
-
-	withRole := "a node with the " + strings.Join(xslices.Map(roles, platform.Component.Title), " or ") + " component"
-	if IsScenarioGuessed(scope, node) {
-		return "a single server or " + withRole
-	}
-	return withRole
 }

@@ -48,6 +48,7 @@ const (
 	NetworkFirewall     = "network.firewall"
 	NetworkInterface    = "network.interface"
 	NetworkMTU          = "network.mtu"
+	NetworkPath         = "network.path"
 	PostgresConnections = "postgres.connections"
 	PostgresHAProxy     = "postgres.haproxy"
 	PostgresUnlocked    = "postgres.unlocked"

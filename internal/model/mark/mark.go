@@ -2,6 +2,8 @@
 // that a pass of the diagnosis or another module needs belongs here, and never in an alias, a target or the evidence.
 package mark
 
+import "carbonio-check/platform"
+
 // A Kind names a class of faults. The package fault declares the values.
 type Kind string
 
@@ -122,4 +124,14 @@ type Recovery struct {
 	Unit string
 	// Finding is the checks.Finding that replaces the problem if the unit works in its cluster. That package imports this one.
 	Finding any
+}
+
+// A Guess tells how the status of a finding depends on nodes or roles that the user has not stated. A warning would be a
+// failure if they were stated. A failure would be none if the guessed hosts were no nodes.
+type Guess struct {
+	// Roles are those for which a warning would be a failure. If there are none, it would be one on every platform of
+	// several nodes.
+	Roles []platform.Component
+	// Hosts are those that a failure is about, and that only /etc/hosts suggests to be nodes.
+	Hosts []string
 }

@@ -15,6 +15,7 @@ type content struct {
 	layout   *Layout
 	omission *Omission
 	reminder *Reminder
+	guess    *Guess
 	reserve  *Reserve
 	recovery *Recovery
 	headline Headline
@@ -25,7 +26,6 @@ type content struct {
 	verboseEvidence []string
 	plainMessage    string
 	certificate     string
-	wouldFail       string
 	closedPorts     []int
 	lostSpares      []Spare
 	formerNames     []Name
@@ -109,11 +109,11 @@ func (s *Set) AddFormerName(name Name) {
 	c.formerNames = append(slices.Clip(c.formerNames), name)
 }
 
-// WouldFail returns "" unless the finding is only a warning because the roles are unknown.
-func (s Set) WouldFail() string { return s.read().wouldFail }
+// Guess returns nil unless the finding's status depends on nodes or roles that the user has not stated.
+func (s Set) Guess() *Guess { return s.read().guess }
 
-// SetWouldFail sets a noun phrase for the servers on which the warning would be a failure.
-func (s *Set) SetWouldFail(servers string) { s.detach().wouldFail = servers }
+// SetGuess sets how the status depends on them.
+func (s *Set) SetGuess(guess Guess) { s.detach().guess = &guess }
 
 // ClosedPorts returns nil unless the finding is about a firewall that would keep mail or webmail from a new server.
 func (s Set) ClosedPorts() []int { return s.read().closedPorts }

@@ -29,7 +29,7 @@ func NameEditCaution(scope checks.Scope, node string) string {
 // no source could confirm its own.
 func MayWriteAddress(scope checks.Scope, written checks.NodeAddress) bool {
 	identity := scope.Identity(written.Node)
-	isNewSingleServer := scope.Topology.Assumed != "" && len(scope.Topology.Nodes) == 1 &&
+	isNewSingleServer := scope.Topology.Assumed != "" && len(scope.Topology.Nodes) == 1 && scope.Topology.HostList == nil &&
 		scope.Vantage(written.Node).Phase == checks.Preinstall
 
 	return identity.Address == written.Address && (identity.IsConfirmed || isNewSingleServer)

@@ -1,7 +1,32 @@
-// Package hostlist words the advice for a list of host names that was typed in a form that -i does not take.
+// Package hostlist recognizes and writes the list of host names that -i takes in place of an inventory.
 package hostlist
 
-import "strings"
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/x/xslices"
+)
+
+// Is reports whether a value of -i is a list. It applies Ansible's rule: the value has a comma, and names no file.
+func Is(source string) bool {
+	_, err := os.Stat(source)
+	return err != nil && strings.Contains(source, ",")
+}
+
+// Split returns the items of a list.
+func Split(list string) []string {
+	return slices.DeleteFunc(xslices.Map(strings.Split(list, ","), strings.TrimSpace), func(item string) bool { return item == "" })
+}
+
+// Join returns the list of the items, in a form that needs no quotes in a command.
+func Join(items []string) string {
+	if len(items) == 1 {
+		return items[0] + ","
+	}
+	return strings.Join(items, ",")
+}
 
 // Advice returns a clause that shows the right form of the list. If typed has a user name, it also shows where that belongs.
 func Advice(typed string) string {
