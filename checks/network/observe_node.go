@@ -34,20 +34,24 @@ type pingTraceMTUParams struct {
 // largestSize returns the size of the largest packet that the probe tries.
 func (p pingTraceMTUParams) largestSize() int { return max(p.MTU, p.InterfaceMTU) }
 
+// tracesAtOnce reports whether a requested trace starts with the probe. It waits for a measurement of the MTU, because it
+// uses up the few ICMP errors that the other node sends each second, and the MTU needs them too.
+func (p pingTraceMTUParams) tracesAtOnce() bool { return p.Trace && p.MTU == 0 }
+
 // pingTraceMTUTargets returns all other nodes, with only the measurements that the selected checks need.
 func pingTraceMTUTargets(scope checks.Scope, host checks.Host) ([]checks.Target[pingTraceMTUParams], error) {
 	params := pingTraceMTUParams{Trace: scope.IsSelected(pathCheckID) && alwaysTraceSetting.Value(scope)}
-	switch {
-	case scope.IsSelected(checks.NetworkPingID):
-		params.Pings = pingCount
-	case !params.Trace:
-		params.Pings = 1 // One ping shows whether the node is alive. If it is not, the probe measures more.
-	}
 	if scope.IsSelected(mtuCheckID) {
 		params.MTU = minMTUSetting.Value(scope)
 		if mtu := ownInterfaceMTU(scope, host); mtu > params.MTU {
 			params.InterfaceMTU = mtu
 		}
+	}
+	switch {
+	case scope.IsSelected(checks.NetworkPingID):
+		params.Pings = pingCount
+	case !params.tracesAtOnce():
+		params.Pings = 1 // One ping shows whether the node is alive. If it is not, the probe measures more.
 	}
 
 	fallbackPorts := map[string]portsByProtocol{}
@@ -145,7 +149,7 @@ func observePingTraceMTU(
 	if params.Pings > 0 {
 		workers.Go(func() { ping(firstHalf, params.Pings) })
 	}
-	if params.Trace {
+	if params.tracesAtOnce() {
 		workers.Go(func() { trace(firstHalf) })
 	}
 	if params.MTU > 0 {
@@ -153,13 +157,16 @@ func observePingTraceMTU(
 	}
 	workers.Wait()
 	if data.answeredPingOrTrace() {
+		if params.Trace && !params.tracesAtOnce() {
+			trace(ctx)
+		}
 		return data, nil
 	}
 
 	if params.Pings == 0 {
 		workers.Go(func() { ping(ctx, 1) })
 	}
-	if !params.Trace {
+	if !params.tracesAtOnce() {
 		workers.Go(func() { trace(ctx) })
 	}
 	if len(params.Ports) > 0 {

@@ -9,11 +9,13 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
@@ -74,6 +76,26 @@ func TestObserveNode(t *testing.T) {
 		observeSvc2(contextWithTimeout(t, time.Minute), t, healthyNetwork(), false))
 	require.Contains(t, observeSvc2(contextWithTimeout(t, time.Minute), t, healthyNetwork(), true),
 		`"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true}`)
+}
+
+func TestObserveNodeTracesOnlyAfterTheMTU(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hasMTU atomic.Bool
+		n := healthyNetwork()
+		trace := n.TraceFunc
+		n.MTUFunc = func(ctx context.Context, _ netip.Addr, limit int) (checks.MTU, error) {
+			<-ctx.Done()
+			hasMTU.Store(true)
+			return checks.MTU{Bytes: limit}, nil
+		}
+		n.TraceFunc = func(ctx context.Context, address netip.Addr) (checks.Path, error) {
+			assert.True(t, hasMTU.Load(), "the trace takes the ICMP errors that the MTU needs")
+			assert.NoError(t, ctx.Err())
+			return trace(ctx, address)
+		}
+
+		require.Contains(t, observeSvc2(contextWithTimeout(t, time.Minute), t, n, true), `"reached":true`)
+	})
 }
 
 // If only the path is requested, the probe neither pings nor measures the MTU.
