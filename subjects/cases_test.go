@@ -158,6 +158,7 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 var targetsWithoutCase = []checks.FindingRef{
 	checks.FreeSpaceRef("/tmp"),
 	fault.Ref("storage.disks", "/opt/zextras"),
+	checks.ResolversRef("10.0.0.12"), // The finding on one resolver has its address as the target.
 	checks.OutboundRef("archive.ubuntu.com:80"),
 	checks.OutboundRef("security.ubuntu.com:80"),
 	fault.Ref("certificate.pem", "/opt/zextras/conf/smtpd.crt"),
