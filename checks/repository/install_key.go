@@ -115,7 +115,8 @@ func (a installKey) stepsByHand(download string) []shell.Command {
 	exported := shell.Commandf("~/carbonio-check-%s.key", strings.ToLower(a.vendor.name))
 	return []shell.Command{
 		shell.Commandf("/usr/lib/apt/apt-helper download-file %s %s", a.vendor.keyURL, download),
-		shell.Commandf("gpg --import %s", download),
+		// Without this option, the import fails on a system that lacks gpg-agent, which a public key does not need.
+		shell.Commandf("gpg --no-autostart --import %s", download),
 		shell.Commandf("gpg --yes -o %s %s %s", exported, export, a.vendor.fingerprint),
 		shell.Commandf("install -D -m 644 --backup=numbered %s %s", exported, a.path),
 	}
