@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
 )
@@ -141,7 +142,7 @@ func (a automator) automatedSteps(result Result) checks.Remedy {
 }
 
 // withEdits returns the result with the edits of its automated steps in their sentences. Unless keepsCommands is set,
-// the edits replace the commands, provided that a person can type them.
+// the edits replace the commands, provided that a person can type them, and that no command must follow them.
 func (a automator) withEdits(result Result, keepsCommands bool) Result {
 	automated := a.automatedSteps(result)
 
@@ -151,7 +152,8 @@ func (a automator) withEdits(result Result, keepsCommands bool) Result {
 		if !hasEdits || !a.makesWholeStep(result, step) {
 			continue
 		}
-		if !keepsCommands && slices.ContainsFunc(step.Automation.Edits, isOnlyRemark) {
+		needsCommands := slices.ContainsFunc(step.Automation.Edits, isOnlyRemark) || step.ByHand().LaterCommands != ""
+		if needsCommands && !keepsCommands {
 			continue
 		}
 
@@ -173,13 +175,17 @@ type fixOffer struct {
 }
 
 // offerFixFile returns the offer for the report's recommended file, or nil if that would fix nothing.
-// A mounted image gets no offer, because the file would change a running machine instead.
+// A mounted image gets no offer, because the file would change a running machine instead. Neither does a machine that its
+// administrator must rename first, because the script would then take it for another one.
 func (r Report) offerFixFile() *fixOffer {
 	if slices.ContainsFunc(r.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsImage }) {
 		return nil
 	}
 
 	a := r.recommendedAutomator()
+	if a.file == scriptFile && slices.ContainsFunc(r.overview().entries(), (*problemEntry).needsNewHostname) {
+		return nil
+	}
 
 	var entries []*problemEntry
 	for _, entry := range r.overview().entries() {
@@ -200,6 +206,12 @@ func (r Report) offerFixFile() *fixOffer {
 		Sentence: purpose + english.ByCount(len(entries), "the fix for ", "the fixes for ") + r.overview().referToEntries(entries) + ":",
 		Commands: r.commandsToApply(a.file),
 	}
+}
+
+// needsNewHostname reports whether the entry asks the administrator to correct the machine's name.
+func (e *problemEntry) needsNewHostname() bool {
+	head := e.headline()
+	return fault.WrongHostname.On(head.Vantage).IsShownBy(new(head.declarations()))
 }
 
 // commandsToApply returns the command that writes the file, unless this run does, and the one that runs it.

@@ -64,23 +64,22 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	return text
 }
 
-// summarizeFix returns the prose of a fix's distinct steps, without their commands and lists.
-func summarizeFix(blocks []fixtext.Block) []string {
+// summarizeFix returns the prose of a fix's distinct steps, without their commands and lists. A single line of text, such
+// as a DNS record, stays.
+func summarizeFix(blocks []fixtext.Block) []fixtext.Block {
 	blocks = xslices.Filter(blocks, func(block fixtext.Block) bool { return !block.IsContinuation })
 
-	var sentences []string
+	var summary []fixtext.Block
 	for _, block := range blocks[:min(len(blocks), maxPreviewItems)] {
-		sentence := block.Prose
-		switch {
-		case block.Kind == fixtext.Text && len(block.Lines) == 1:
-			sentence += " (" + block.Lines[0] + ")"
-		case len(block.Lines) > 0:
-			sentence, _, _ = strings.Cut(sentence, "\n")
+		if len(block.Lines) > 1 || len(block.Lines) == 1 && block.Kind != fixtext.Text {
+			sentence, _, _ := strings.Cut(block.Prose, "\n")
+			block = fixtext.Block{Prose: sentence}
 		}
 
-		if sentence != "" && !slices.Contains(sentences, sentence) {
-			sentences = append(sentences, sentence)
+		isSame := func(other fixtext.Block) bool { return other.Prose == block.Prose && slices.Equal(other.Lines, block.Lines) }
+		if (block.Prose != "" || len(block.Lines) > 0) && !slices.ContainsFunc(summary, isSame) {
+			summary = append(summary, block)
 		}
 	}
-	return sentences
+	return summary
 }

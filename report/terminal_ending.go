@@ -88,7 +88,7 @@ func (e *ending) shorten() bool {
 	switch {
 	case e.suggestsTestAccount:
 		e.suggestsTestAccount = false
-	case e.shown > minEntriesBesideFix:
+	case e.shown > minEntriesBesideFix, e.shown > 1 && e.entries[0].needsNewHostname(): // A rename changes the other entries.
 		e.shown--
 	case e.showsCommands:
 		e.showsCommands = false
@@ -303,9 +303,7 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		return
 	}
 
-	if steps := summarizeFix(blocks); len(steps) > 0 {
-		p.drawRows(entryIndent, []detailRow{{label: labelFix, text: strings.Join(steps, "\n")}})
-	}
+	p.drawFixBlocks(labelFix, summarizeFix(blocks))
 	if len(lines) > 0 && p.firstEntryRow > 0 {
 		what := "changes"
 		if slices.ContainsFunc(blocks, fixtext.Block.HasCommands) {

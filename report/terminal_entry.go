@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -70,9 +71,10 @@ func (p *terminalPage) drawUpgradeStep(entry *problemEntry) {
 	p.drawFix("[ ]", p.remediesOnScreen(entry))
 }
 
-// drawEntry draws a problem with its targets, evidence and fix. A warning that stands beside problems has only its messages.
+// drawEntry draws a problem with its targets, evidence and fix. A warning that stands beside problems has only its
+// messages, unless it stops an installation.
 func (p *terminalPage) drawEntry(entry *problemEntry) {
-	isShort := entry.status == checks.Warn && p.focusesOnProblems
+	isShort := entry.status == checks.Warn && p.focusesOnProblems && !p.stopsInstallation(entry)
 	if !p.isVerbose && entry.hasSingleCheck() && (isShort || entry.resultCount() > maxNamesInList) {
 		entry = entry.withLines(summarizeLocalFaults(entry.lines))
 	}
@@ -92,6 +94,13 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
 	}
+}
+
+// stopsInstallation reports whether a line below the verdict says that a way of installing will fail because of the entry.
+func (p *terminalPage) stopsInstallation(entry *problemEntry) bool {
+	return slices.ContainsFunc(p.run.FailingMethods, func(failing preinstall.FailingMethod) bool {
+		return slices.ContainsFunc(entry.allResults(), func(result Result) bool { return slices.Contains(failing.Checks, result.Check) })
+	})
 }
 
 // drawMessages draws the entry's headline, and below it the messages of the same kind.
@@ -216,13 +225,17 @@ func (p *terminalPage) drawLabelled(indent int, label string, spans ...terminal.
 // drawFix draws a problem's remedies. A remedy is never cut short, because running half of it may do harm.
 func (p *terminalPage) drawFix(label string, remedies []checks.Remedy) {
 	shown := min(len(remedies), p.limit(maxItemsPerEntry))
-	for _, block := range p.arrangeFix(remedies[:shown]) {
-		p.drawFixBlock(label, block)
-		label = ""
-	}
+	p.drawFixBlocks(label, p.arrangeFix(remedies[:shown]))
 
 	if omitted := len(remedies) - shown; omitted > 0 {
 		p.drawOmittedCount(entryIndent+labelWidth, omitted)
+	}
+}
+
+func (p *terminalPage) drawFixBlocks(label string, blocks []fixtext.Block) {
+	for _, block := range blocks {
+		p.drawFixBlock(label, block)
+		label = ""
 	}
 }
 
@@ -265,19 +278,19 @@ func (p *terminalPage) drawLines(indent int, block fixtext.Block) {
 	}
 }
 
-// drawEdits draws removed lines in red and added ones in green. The rest of a long line stands below it, without a sign.
+// drawEdits draws removed lines in red and added ones in green. It wraps only remarks.
 func (p *terminalPage) drawEdits(indent int, lines []string) {
-	const continuationIndent = 4
-
 	for _, line := range lines {
-		span := plainSpan(line)
-		switch {
-		case fixtext.EditLine(line).IsRemoved():
-			span.Style = terminal.StyleRed
-		case fixtext.EditLine(line).IsAdded():
-			span.Style = terminal.StyleGreen
+		switch edit := fixtext.EditLine(line); {
+		case edit.IsRemark():
+			p.WriteParagraph(indent, indent+len("~ "), plainSpan(line))
+		case edit.IsRemoved():
+			p.WriteLine(indent, terminal.Span{Text: line, Style: terminal.StyleRed})
+		case edit.IsAdded():
+			p.WriteLine(indent, terminal.Span{Text: line, Style: terminal.StyleGreen})
+		default:
+			p.WriteLine(indent, plainSpan(line))
 		}
-		p.WriteParagraph(indent, indent+continuationIndent, span)
 	}
 }
 

@@ -229,8 +229,12 @@ func (n *nodeFix) edits() []checks.Edit {
 		case d.isRepetition:
 			add(before+" (a repetition)", "")
 		case d.movesComment && d.after != "":
-			add(before+" # COMMENT", d.after)
-			add("", "# COMMENT")
+			edits = append(edits, checks.Edit{
+				Path:   hostsPath,
+				Old:    before + " # COMMENT",
+				New:    d.after,
+				Remark: "move the comment to a line of its own",
+			})
 		case before == d.after:
 			add(before+" (with an invisible character)", d.after)
 		default:

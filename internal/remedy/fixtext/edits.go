@@ -12,6 +12,7 @@ import (
 
 // These signs start the lines of an edit. A line without one is the path of a file.
 const (
+	contextSign = "  "
 	removedSign = "- "
 	addedSign   = "+ "
 	remarkSign  = "~ "
@@ -26,9 +27,20 @@ func (l EditLine) IsRemoved() bool { return strings.HasPrefix(string(l), removed
 // IsAdded reports whether the line shows text that comes.
 func (l EditLine) IsAdded() bool { return strings.HasPrefix(string(l), addedSign) }
 
+// IsRemark reports whether the line is our own sentence. No other line may be wrapped, because it may be copied.
+func (l EditLine) IsRemark() bool { return strings.HasPrefix(string(l), remarkSign) }
+
 // EditLines returns the lines that show one edit, without its path.
 func EditLines(edit checks.Edit) []string {
 	lines := []string{removedSign + edit.Old, addedSign + edit.New, remarkSign + edit.Remark}
+	if maskPattern.MatchString(edit.New) {
+		lines = []string{
+			remarkSign + "find this line, which is not shown in full:",
+			contextSign + edit.Old,
+			remarkSign + describeMaskedChange(edit.Old, edit.New),
+			remarkSign + edit.Remark,
+		}
+	}
 	return xslices.Filter(lines, func(line string) bool { return len(line) > len(removedSign) })
 }
 
