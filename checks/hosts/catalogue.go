@@ -171,6 +171,12 @@ var rewrittenAtBootCheck = &checks.Check{
 		platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"),
 		platform.SourceProxmoxContainerRepo,
 	},
-	Probes: []checks.AnyProbe{bootRewriteProbe, hostsFileProbe},
+	Probes: []checks.AnyProbe{bootRewriteProbe, hostsFileProbe, hostIdentityProbe},
 	Since:  "0.2",
+	Limits: []string{
+		"Before the installation, the check fails if the next boot is known to break the line of a node or of localhost. It " +
+			"only warns for Proxmox, and for a template that computes an address or has conditions.",
+		"The name that cloud-init uses is not read. It is taken to be the hostname, unless /etc/hosts has another name on a " +
+			"loopback address.",
+	},
 }

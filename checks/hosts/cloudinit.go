@@ -21,6 +21,10 @@ const (
 	cloudInitConfigPath   = "/etc/cloud/cloud.cfg"
 	cloudInitConfigDir    = "/etc/cloud/cloud.cfg.d"
 	cloudInitDisabledPath = "/etc/cloud/cloud-init.disabled"
+	cloudInitProgramPath  = "/usr/bin/cloud-init"
+	// cloudInitSkippedPath is written at boot if cloud-init has no data source, or if the kernel's command line turns it off
+	// (cloud-init, systemd/cloud-init-generator.tmpl).
+	cloudInitSkippedPath = "/run/cloud-init/disabled"
 	// cloudInitDropInPath is the file that the remedy writes. Its name sorts late, because the last drop-in wins.
 	cloudInitDropInPath = cloudInitConfigDir + "/zz-keep-etc-hosts.cfg"
 )
@@ -93,6 +97,7 @@ func readCloudInitConfig(host checks.Host) (bootRewriteConfig, error) {
 	if len(config.Stages) == 0 {
 		return bootRewriteConfig{}, nil
 	}
+	config.MayBeInactive = mayCloudInitBeInactive(host)
 
 	switch setting {
 	case rewriteModeLoopbackLine:
@@ -104,6 +109,13 @@ func readCloudInitConfig(host checks.Host) (bootRewriteConfig, error) {
 		return config, err
 	}
 	return bootRewriteConfig{}, nil
+}
+
+// mayCloudInitBeInactive reports whether cloud-init may not run at all. Its files outlast the removal of its package.
+func mayCloudInitBeInactive(host checks.Host) bool {
+	isInstalled, _ := host.Exists(cloudInitProgramPath)
+	wasSkipped, _ := host.Exists(cloudInitSkippedPath)
+	return !isInstalled || wasSkipped
 }
 
 // readCloudInitStages updates stages with the lists of modules in one file. Like cloud-init, it ignores a file that is

@@ -33,6 +33,8 @@ type bootRewriteConfig struct {
 	SettingFile string `json:"set_in,omitempty"`
 	// Stages holds the lists of modules that have update_etc_hosts.
 	Stages []cloudInitStage `json:"stages,omitempty"`
+	// MayBeInactive is set if cloud-init is not installed, or was skipped at the last boot.
+	MayBeInactive bool `json:"may_be_inactive,omitempty"`
 }
 
 func bootRewriteTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
@@ -111,20 +113,26 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 			"cloud-init changes /etc/hosts at every boot, but the current file could not be read")
 	}
 
+	file := fleet.files[i]
+	lost := rewriter.nodesLostAtBoot(file)
+	damage := rewriter.predictDamage(file, lost)
+	report := chooseFailOrWarn(rewrittenAtBootCheck, len(damage.refs) > 0)
+
 	var finding checks.Finding
-	lost := rewriter.nodesLostAtBoot(fleet.files[i])
-	_, needsNewName := fleet.files[i].findWrongName()
+	_, needsNewName := file.findWrongName()
 	switch {
 	case rewriter.Mode == rewriteModeLoopbackLine, (len(lost) == 0 || needsNewName) && rewriter.templatePutsSelfOnLoopback():
-		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"cloud-init maps the hostname to a loopback address at every boot")
+		finding = report(result, hostsPath, "cloud-init maps the hostname to a loopback address at every boot")
 	case len(lost) > 0 && needsNewName:
-		finding = rewrittenAtBootCheck.Warn(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
+		finding = report(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
 	case len(lost) > 0:
-		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
+		finding = report(result, hostsPath,
 			"cloud-init overwrites /etc/hosts at every boot, and its template has no correct entry for %s", listInSentence(lost))
+	case damage.isNew:
+		finding = report(result, hostsPath,
+			"cloud-init overwrites /etc/hosts at every boot, and its template would fail %s", damage.refs[0].Check())
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}
-	return finding.Want("no changes to /etc/hosts by cloud-init").WithRemedy(rewriter.stopRewritingRemedy())
+	return damage.keepWaivers(finding).Want("no changes to /etc/hosts by cloud-init").WithRemedy(rewriter.stopRewritingRemedy())
 }

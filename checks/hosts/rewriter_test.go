@@ -28,3 +28,20 @@ func TestProxmoxContainer(t *testing.T) {
 	files["etc/.pve-ignore.hosts"] = ""
 	require.Zero(t, observe(checkstest.NewDisk(t, files)))
 }
+
+func TestCloudInitMayBeInactive(t *testing.T) {
+	files := map[string]string{"etc/cloud/cloud.cfg": "manage_etc_hosts: true\ncloud_init_modules: [update_etc_hosts]\n"}
+	mayBeInactive := func() bool {
+		config, err := readCloudInitConfig(checks.Host{Files: checkstest.NewDisk(t, files).Files()})
+		require.NoError(t, err)
+		return config.MayBeInactive
+	}
+
+	require.True(t, mayBeInactive(), "the package is removed")
+
+	files["usr/bin/cloud-init"] = ""
+	require.False(t, mayBeInactive())
+
+	files["run/cloud-init/disabled"] = ""
+	require.True(t, mayBeInactive(), "there is no data source")
+}

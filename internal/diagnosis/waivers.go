@@ -52,7 +52,8 @@ var waiverExceptions = map[mark.Trait]exception{
 	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
 	mark.MeetsSmallerMinimum: keepsWaiver,
 
-	// Releases up to 0.7.0 only warned of most sizes below the floors, and up to 0.6.0 of a mynetworks without the node.
+	// Earlier releases only warned of these: up to 0.8.0 of lines that cloud-init removes, up to 0.7.0 of most sizes below the
+	// floors, and up to 0.6.0 of a mynetworks without the node.
 	mark.WasWarning: countsAsWarning,
 }
 
