@@ -137,7 +137,22 @@ func newJUnitReport(report Report) junitReport {
 		ensureSuite(checks.Vantage{})
 		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report.Coverage.Skipped)))
 	}
+
+	notes := listJUnitNotes(report)
+	for _, suite := range suites {
+		suite.Properties = append(suite.Properties, notes...)
+	}
 	return sumJUnitSuites(report.Run, suites...)
+}
+
+// listJUnitNotes returns the lines below the verdict as the properties "note.1", "note.2" and so on. They are numbered,
+// because CI servers keep one value for each name.
+func listJUnitNotes(report Report) []junitProperty {
+	var notes []junitProperty
+	for i, line := range describeVerdictLimits(report) {
+		notes = append(notes, junitProperty{"note." + strconv.Itoa(i+1), line})
+	}
+	return notes
 }
 
 // hasCheckedNothing reports whether all checks were skipped. The verdict hides that if the run is also incomplete.

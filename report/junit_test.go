@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/need"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
@@ -240,5 +241,20 @@ func TestJUnitHasAnErrorIfNothingWasChecked(t *testing.T) {
 		report := nothingCheckedScenario().report(Options{})
 		report.Verdict = verdict
 		require.Equal(t, 1, checkJUnit(t, report).Errors, verdict)
+	}
+}
+
+func TestJUnitHasTheLinesBelowTheVerdict(t *testing.T) {
+	r := faultsScenario().report(Options{})
+	r.Run.FailingMethods = []preinstall.FailingMethod{{Method: preinstall.Manual, Checks: []string{"repository.pgdg"}}}
+	r.Run.Reminders = []preinstall.Reminder{{Name: "the S3 bucket", Reason: "not configured"}}
+
+	suites := checkJUnit(t, r).Suites
+	require.NotEmpty(t, suites)
+	for _, suite := range suites {
+		require.Subset(t, suite.Properties, []junitProperty{
+			{"note.1", "a manual installation will fail (see repository.pgdg)"},
+			{"note.2", "not checked: the S3 bucket (not configured)"},
+		})
 	}
 }

@@ -61,8 +61,8 @@ var passes = []pass{
 	{name: "results", run: (*diagnosis).explainResults},
 	// After waivers, which it passes on.
 	{name: "symptoms", run: (*diagnosis).waiveSymptoms},
-	// After waivers, because an accepted machine is not unfit. Before root causes, because it names further causes.
-	{name: "preinstall", run: (*diagnosis).blameMachines},
+	// After waivers, because an accepted problem makes no machine unfit. Before root causes, because it names further causes.
+	{name: "preinstall", run: (*diagnosis).judgeReadiness},
 
 	// Once all possible causes are named.
 	{name: "root causes", run: (*diagnosis).linkRootCauses},
@@ -153,9 +153,10 @@ func (d *diagnosis) collect() {
 	d.result.Clusters = redundancy.WithoutObstructedMembers(clusters)
 }
 
-func (d *diagnosis) blameMachines() {
+func (d *diagnosis) judgeReadiness() {
 	preinstall.BlameUnfitMachines(d.Scope, d.graph)
 	preinstall.BlameUngroupedMachines(d.Scope, d.graph)
+	preinstall.RequireOneMethod(d.Scope, d.graph)
 }
 
 func (d *diagnosis) combineFixes() {

@@ -1,8 +1,12 @@
 package preinstall
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -31,16 +35,32 @@ type FailingMethod struct {
 	Checks []string `json:"checks"`
 }
 
+// listMethods returns the ways in which the platform can be installed. The manual describes HA only with Ansible.
+func listMethods(scope checks.Scope) []Method {
+	if scope.Scenario() == checks.HA {
+		return []Method{Ansible}
+	}
+	return []Method{Ansible, Manual}
+}
+
+// isStoppedBy reports whether the finding is an open warning that rules out the method.
+func (m Method) isStoppedBy(scope checks.Scope, finding *checks.Finding) bool {
+	isOpenWarning := finding.Status == checks.Warn && finding.Waived == nil
+	return isOpenWarning && finding.Marks.Has(stoppingTraits[m]) && scope.Vantage(finding.Vantage).Phase == checks.Preinstall
+}
+
 // ListFailingMethods returns the ways of installing that open warnings rule out. Failures are left out, because the
 // verdict already stands for them.
 func ListFailingMethods(scope checks.Scope, findings []checks.Finding) []FailingMethod {
+	return listFailingMethods(scope, slices.Collect(xslices.Pointers(findings)))
+}
+
+func listFailingMethods(scope checks.Scope, findings []*checks.Finding) []FailingMethod {
 	var failing []FailingMethod
-	for _, method := range []Method{Ansible, Manual} {
+	for _, method := range listMethods(scope) {
 		var checkIDs []string
-		for i := range findings {
-			finding := &findings[i]
-			isOpenWarning := finding.Status == checks.Warn && finding.Waived == nil
-			if isOpenWarning && finding.Marks.Has(stoppingTraits[method]) && scope.Vantage(finding.Vantage).Phase == checks.Preinstall {
+		for _, finding := range findings {
+			if method.isStoppedBy(scope, finding) {
 				checkIDs = append(checkIDs, finding.Check.ID)
 			}
 		}
@@ -50,4 +70,28 @@ func ListFailingMethods(scope checks.Scope, findings []checks.Finding) []Failing
 		}
 	}
 	return failing
+}
+
+// RequireOneMethod turns warnings into failures if they leave no way of installing, so that READY means that one works.
+//
+// Where there is a choice, it takes those that stop a manual installation. They have the mildest cure, because Carbonio's
+// playbook would make the same change. A waived warning is no obstacle, because its waiver says that it is dealt with.
+func RequireOneMethod(scope checks.Scope, g *graph.Graph) {
+	findings := xslices.Map(g.Vertices, func(v *graph.Vertex) *checks.Finding { return v.Finding })
+	failing := listFailingMethods(scope, findings)
+	if len(failing) < len(listMethods(scope)) {
+		return
+	}
+
+	required, reason := Ansible, "HA can be installed only with Ansible"
+	if len(failing) > 1 {
+		required, reason = Manual, Ansible.Describe()+" will fail too; see "+english.List(failing[0].Checks)
+	}
+
+	for _, finding := range findings {
+		if required.isStoppedBy(scope, finding) {
+			finding.Status = checks.Fail
+			finding.Message = checks.Textf("%s (%s)", finding.Message, reason)
+		}
+	}
 }

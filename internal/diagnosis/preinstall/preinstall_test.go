@@ -150,12 +150,67 @@ func TestMarkedOmissionsNameTheirNodesInEveryPhase(t *testing.T) {
 		ListOmissions(scope, []checks.Finding{first, second}))
 }
 
-func TestListFailingMethods(t *testing.T) {
-	marked := func(status checks.Status, checkID string, trait mark.Trait) checks.Finding {
-		finding := newFinding(status, checkID, server, "")
-		finding.Marks.Add(trait)
+func marked(status checks.Status, checkID string, trait mark.Trait) checks.Finding {
+	finding := newFinding(status, checkID, server, "it is wrong")
+	finding.Marks.Add(trait)
+	return finding
+}
+
+func newHAScope() checks.Scope {
+	scope := newScope(checks.Preinstall, "mbox.example.com")
+	scope.Settings = checks.Settings{checks.ScenarioSetting.Key: string(checks.HA)}
+	return scope
+}
+
+func TestReadyNeedsOneWayOfInstalling(t *testing.T) {
+	os := marked(checks.Warn, "system.os", mark.StopsAnsibleInstallation)
+	tmp := marked(checks.Warn, "storage.tmp", mark.StopsAnsibleInstallation)
+	pgdg := marked(checks.Warn, "repository.pgdg", mark.StopsManualInstallation)
+	waived := func(finding checks.Finding) checks.Finding {
+		finding.Waived = &checks.Waived{}
 		return finding
 	}
+	single := newScope(checks.Preinstall)
+
+	for name, test := range map[string]struct {
+		scope        checks.Scope
+		findings     []checks.Finding
+		wantFailures []string
+		wantFailing  []FailingMethod
+	}{
+		"Ansible works": {single, []checks.Finding{pgdg}, nil, []FailingMethod{{Manual, []string{"repository.pgdg"}}}},
+		"neither works": {
+			single, []checks.Finding{os, tmp, pgdg},
+			[]string{"repository.pgdg: it is wrong (an installation with Ansible will fail too; see storage.tmp and system.os)"},
+			[]FailingMethod{{Ansible, []string{"storage.tmp", "system.os"}}},
+		},
+		"the system is accepted":     {single, []checks.Finding{waived(os), pgdg}, nil, []FailingMethod{{Manual, []string{"repository.pgdg"}}}},
+		"the repository is accepted": {single, []checks.Finding{os, waived(pgdg)}, nil, []FailingMethod{{Ansible, []string{"system.os"}}}},
+		"installed":                  {newScope(checks.Health), []checks.Finding{os, pgdg}, nil, nil},
+		"HA with Ansible":            {newHAScope(), []checks.Finding{pgdg}, nil, nil},
+		"HA without Ansible": {
+			newHAScope(), []checks.Finding{tmp, pgdg},
+			[]string{"storage.tmp: it is wrong (HA can be installed only with Ansible)"}, nil,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := graph.New(test.findings)
+			RequireOneMethod(test.scope, g)
+
+			var failures []string
+			findings := xslices.Map(g.Vertices, func(v *graph.Vertex) checks.Finding { return *v.Finding })
+			for _, finding := range findings {
+				if finding.Status == checks.Fail {
+					failures = append(failures, finding.Check.ID+": "+finding.Message.String())
+				}
+			}
+			assert.Equal(t, test.wantFailures, failures)
+			assert.Equal(t, test.wantFailing, ListFailingMethods(test.scope, findings))
+		})
+	}
+}
+
+func TestListFailingMethods(t *testing.T) {
 	tmp := marked(checks.Warn, "storage.tmp", mark.StopsAnsibleInstallation)
 	waived := marked(checks.Warn, "system.locale", mark.StopsAnsibleInstallation)
 	waived.Waived = &checks.Waived{}
