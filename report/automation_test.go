@@ -10,6 +10,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 )
@@ -153,4 +156,34 @@ func TestCommandsAreBrokenToFitTheScreen(t *testing.T) {
 	screen := renderScreen(t, reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", remedy)), terminal.Terminal{})
 	assert.Contains(t, screen, "tail"+word+" \\\n                "+word+" \\\n                "+word+"\n")
 	assert.Contains(t, screen, "# rm"+word+" \\\n               #  "+word+"\n")
+}
+
+func TestAMachineThatMustBeRenamedGetsTheCommandAndNoScript(t *testing.T) {
+	rename := checks.Fixf("Rename it.").RunHere("hostnamectl set-hostname b")
+	findings := []checks.Finding{fault.WrongHostname.On("a").Mark(failureOn("a", "system.hostname", rename))}
+	for _, check := range []string{"hosts.self", "hosts.localhost", "system.locale"} {
+		finding := failureOn("a", check, editRemedy())
+		finding.Message = checks.Textf("%s %s", check, strings.Repeat("is wrong ", 70))
+		findings = append(findings, finding)
+	}
+	report := reportOnNodes(nil, []string{"a"}, findings...)
+
+	screen := renderScreen(t, report, terminal.Terminal{})
+	_, ending, _ := strings.Cut(screen, "START HERE")
+	assert.Contains(t, ending, "hostnamectl set-hostname b")
+	assert.NotContains(t, screen+render(t, WriteHTML, report)+render(t, WriteMarkdown, report), "fix.sh")
+}
+
+func TestACommandThatMustFollowAnEditStaysOnTheScreen(t *testing.T) {
+	edit := fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}
+	remedy := checks.Fixf("Correct /etc/table.").Automate(editAndReload{edit})
+
+	screen := renderScreen(t, reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", remedy)), terminal.Terminal{})
+	assert.Regexp(t, `\+ red 3\n +Then run on a:\n +reload\n`, screen)
+}
+
+type editAndReload struct{ fix.ReplaceLine }
+
+func (a editAndReload) Command() shell.Command {
+	return safecmd.Chain(a.ReplaceLine.Command(), shell.Commandf("reload"))
 }

@@ -76,7 +76,9 @@ func summarizeFix(blocks []fixtext.Block) []fixtext.Block {
 			block = fixtext.Block{Prose: sentence}
 		}
 
-		isSame := func(other fixtext.Block) bool { return other.Prose == block.Prose && slices.Equal(other.Lines, block.Lines) }
+		isSame := func(other fixtext.Block) bool {
+			return other.Prose == block.Prose && slices.Equal(other.Lines, block.Lines)
+		}
 		if (block.Prose != "" || len(block.Lines) > 0) && !slices.ContainsFunc(summary, isSame) {
 			summary = append(summary, block)
 		}

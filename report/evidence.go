@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -17,6 +18,7 @@ type detailRow struct {
 	label, text string
 	check       string // the check whose finding the text is, if that is not the entry's headline
 	isVerbatim  bool   // the text is a value or another program's output, and not a sentence of ours
+	isWhole     bool   // the text may be copied, so a terminal does not wrap it
 }
 
 // These are the labels of an entry. Any other evidence has its own name as its label.
@@ -75,8 +77,22 @@ func foundAndExpectedRows(evidence map[string]string) []detailRow {
 	var rows []detailRow
 	for _, key := range comparedEvidenceKeys {
 		if text, ok := evidence[key]; ok {
-			rows = append(rows, detailRow{label: evidenceLabel(key), text: text, isVerbatim: true})
+			rows = append(rows, detailRow{label: evidenceLabel(key), text: text, isVerbatim: true, isWhole: key == evidenceWant})
 		}
+	}
+	return rows
+}
+
+// keepLinesWhole returns the rows with a found value that is not wrapped, if the entry is about the lines of a file.
+func (e *problemEntry) keepLinesWhole(rows []detailRow) []detailRow {
+	head := e.headline()
+	editsFile := func(step checks.Step) bool { return step.ByHand().Edits != "" }
+	if !head.checkDefinition().Lines && !slices.ContainsFunc(head.Steps, editsFile) {
+		return rows
+	}
+
+	for i := range rows {
+		rows[i].isWhole = rows[i].isWhole || rows[i].label == labelFound
 	}
 	return rows
 }

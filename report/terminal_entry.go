@@ -89,7 +89,7 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 		return
 	}
 
-	p.drawRows(entryIndent, p.detailRows(entry))
+	p.drawRows(entryIndent, entry.keepLinesWhole(p.detailRows(entry)))
 	p.drawFix(labelFix, p.shownEdits.showOnce(entry.number, p.remediesOnScreen(entry)))
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
@@ -135,9 +135,9 @@ func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
 		own := evidenceExcept(line.evidence, shared)
 		switch {
 		case p.isVerbose:
-			p.drawRows(entryIndent, allEvidenceRows(own))
+			p.drawRows(entryIndent, entry.keepLinesWhole(allEvidenceRows(own)))
 		case len(entry.lines) <= maxDetailedItems && !isShort:
-			p.drawRows(entryIndent, foundAndExpectedRows(withoutRepeatedValues(own, sentence)))
+			p.drawRows(entryIndent, entry.keepLinesWhole(foundAndExpectedRows(withoutRepeatedValues(own, sentence))))
 		}
 	}
 }
@@ -193,7 +193,6 @@ func labelSpan(label string) terminal.Span {
 }
 
 // drawRows draws the rows in two columns, for their labels and their texts.
-// An expected value is never wrapped, so that it can be copied.
 func (p *terminalPage) drawRows(indent int, rows []detailRow) {
 	for _, row := range rows {
 		label := row.label
@@ -203,7 +202,7 @@ func (p *terminalPage) drawRows(indent int, rows []detailRow) {
 		}
 
 		for text := range strings.SplitSeq(row.text, "\n") {
-			if row.label == labelExpected {
+			if row.isWhole {
 				p.WriteLine(indent, labelSpan(label), plainSpan(text))
 			} else {
 				p.drawLabelled(indent, label, plainSpan(text), checkSpan(text, row.check))

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/report/terminal"
 )
 
@@ -31,6 +32,12 @@ func TestValuesThatTheMessageHasAreLeftOut(t *testing.T) {
 func TestALongFoundValueStaysInItsColumn(t *testing.T) {
 	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s", strings.Repeat("value ", 12)+"\nsecond line")
 	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), "value\n             value\n             second line\n")
+}
+
+func TestAFoundLineOfAFileIsNotWrapped(t *testing.T) {
+	line := strings.Repeat("word ", 20) + "end"
+	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s", line).WithRemedy(editRemedy())
+	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), line)
 }
 
 func TestEffectsFollowTheFacts(t *testing.T) {
@@ -109,4 +116,16 @@ func TestASummaryOfUnknownsCountsTheReasonsThatItLeavesOut(t *testing.T) {
 	const sentence = "the checks network.mtu and network.ping have no result because mbox1.example.com was not tested"
 	assert.Equal(t, sentence, summarize(oneNode))
 	assert.Equal(t, sentence+", and for 1 other reason", summarize(twoNodes))
+}
+
+func TestAWarningThatStopsAnInstallationShowsItsFix(t *testing.T) {
+	s := scenario{run: newRun("svc1")}
+	s.run.FailingMethods = []preinstall.FailingMethod{{Method: preinstall.Manual, Checks: []string{"a.b"}}}
+	s.add(newFinding(checks.Warn, "a.b", "", "it is missing").WithRemedy(adviceRemedy("Add it.")))
+	s.add(newFinding(checks.Warn, "a.c", "", "it is slow").WithRemedy(adviceRemedy("Tune it.")))
+	s.add(newFinding(checks.Fail, "a.d", "", "it is broken"))
+
+	screen := renderOnScreen(t, s)
+	assert.Contains(t, screen, "Add it.")
+	assert.NotContains(t, screen, "Tune it.")
 }

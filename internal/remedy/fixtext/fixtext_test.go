@@ -61,3 +61,22 @@ func TestArrange(t *testing.T) {
 		assert.Equal(t, test.want, strings.Join(got, "\n"), name)
 	}
 }
+
+func TestAMaskedLineIsChangedWordByWord(t *testing.T) {
+	const entry = "deb [signed-by=/k.gpg] https://…@repo.example.com/ubuntu jammy main"
+
+	for _, test := range []struct{ oldLine, newLine, want string }{
+		{entry, strings.Replace(entry, "jammy", "noble", 1), `in it, replace "jammy" with "noble"`},
+		{entry, entry + " extra", `in it, replace "main" with "main extra"`},
+		{entry, "# " + entry, "put # before it"},
+		{
+			entry, "deb [arch=amd64 signed-by=/k.gpg] https://…@repo.example.com/ubuntu noble main",
+			`in it, replace "[signed-by=/k.gpg]" with "[arch=amd64 signed-by=/k.gpg]", and replace "jammy" with "noble"`,
+		},
+		{`UUID="dead" /opt ext4 [redacted]`, "UUID=0c6d /opt ext4 [redacted]", "in it, replace `UUID=\"dead\"` with \"UUID=0c6d\""},
+		{entry, entry + " …", "its new form cannot be shown; --verbose has the command that makes the change"},
+	} {
+		want := []string{"~ find this line, which is not shown in full:", "  " + test.oldLine, "~ " + test.want}
+		assert.Equal(t, want, fixtext.EditLines(checks.Edit{Old: test.oldLine, New: test.newLine}))
+	}
+}
