@@ -40,6 +40,9 @@ type dnsAnswer struct {
 // isConclusive reports whether the server returned the records, or stated that there are none.
 func (a dnsAnswer) isConclusive() bool { return a.Rcode == "NOERROR" || a.Rcode == "NXDOMAIN" }
 
+// hasValues reports whether the server returned at least one record.
+func (a dnsAnswer) hasValues() bool { return len(a.Values) > 0 }
+
 // hasNoRecord reports whether the server stated that the record does not exist.
 func (a dnsAnswer) hasNoRecord() bool { return a.isConclusive() && len(a.Values) == 0 }
 

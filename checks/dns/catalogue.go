@@ -125,6 +125,8 @@ var forwardLookupCheck = &checks.Check{
 		"Behind NAT, a single server's A record is taken for its public address, so a record that points to another " +
 			"machine is found only if public_address is set. Port forwarding is not tested.",
 		"Another node's public address is recognized only if that node ran the checks too.",
+		"If a mailstore has a private address in /etc/hosts and its public one in DNS, port 7025 of the public address is " +
+			"tested only after the installation.",
 		splitDNSLimit,
 	},
 }
@@ -133,12 +135,13 @@ var hostsFileAgreementCheck = &checks.Check{
 	ID:       "dns.hosts-agree",
 	Title:    "/etc/hosts and DNS have the same address for every node",
 	Headline: checks.Headline{Problem: "/etc/hosts and DNS disagree", Repair: "/etc/hosts and DNS agree again"},
-	Why:      "If /etc/hosts and DNS disagree, programs that use the same hostname may connect to different machines.",
-	Manual:   "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
-	Remedy:   checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
-	Sources:  []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
-	Needs:    []*checks.Check{forwardLookupCheck},
-	Probes:   recordProbes,
+	Why: "If /etc/hosts and DNS disagree, programs that use the same hostname may connect to different machines. " +
+		"The addresses may differ if both were seen on the node's interfaces.",
+	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
+	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
+	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
+	Needs:   []*checks.Check{forwardLookupCheck},
+	Probes:  recordProbes,
 }
 
 var reverseLookupCheck = &checks.Check{
@@ -146,8 +149,9 @@ var reverseLookupCheck = &checks.Check{
 	Title:    "Every node's address has a PTR record with the node's name",
 	Headline: checks.Headline{Problem: "no PTR record matches the node", Repair: "the PTR record matches now"},
 	Why: "Many mail servers reject mail from an address without a matching PTR record. The platform's logs and " +
-		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
-		"NAT, a missing or wrong record is a warning if that address is inferred from DNS, and a failure if it is configured. " +
+		"services also use PTR records to identify other nodes. Only the public address counts on a single server, and on a node " +
+		"whose own public address is in DNS. For a single server behind NAT, a missing or wrong record is a warning if that " +
+		"address is inferred from DNS, and a failure if it is configured. " +
 		"With a relay host, public addresses are not checked.",
 	Manual: "dig +short -x 203.0.113.124",
 	Remedy: checks.Fixf("Add a PTR record for the address. For a public address, ask the provider that assigned it."),

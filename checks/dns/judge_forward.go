@@ -49,7 +49,16 @@ func (v probingNode) judgeForwardLookup(
 
 	var finding checks.Finding
 	differing := firstDifferingReply(replies)
+	brokenRoute, isRouteBroken := v.findBrokenRoute(node)
+	mayHaveTwoAddresses := xslices.All(replies, resolverReply.hasValues) && v.mayHaveTwoOwnAddresses(node)
 	switch {
+	case isRouteBroken && (mayHaveTwoAddresses || v.hasTwoOwnAddresses(node)):
+		// Releases up to 0.8.0 failed dns.hosts-agree for these addresses.
+		finding = judgeBrokenRoute(node, brokenRoute)
+		finding.Marks.AddFormerName(mark.Name{Check: hostsFileAgreementCheck.ID, Target: node.Name})
+		return finding
+	case len(wrong) > 0 && mayHaveTwoAddresses:
+		return v.warnOfUnseenAddresses(node, replies, basis)
 	case len(wrong) > 0 && v.looksTranslated(node, wrong):
 		if finding = v.judgeTranslatedNode(node, wrong, basis); finding.Status != checks.Warn {
 			return finding
@@ -198,7 +207,7 @@ func (v probingNode) interfacesContradictAddress(node platform.Node) bool {
 }
 
 // aRecordProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none. A correct
-// reply holds either the node's configured address or an address of one of the node's interfaces. Both are accepted
+// reply holds only the node's configured address and addresses of the node's interfaces. Both are accepted
 // because the configured address may be on a management network.
 func (r resolverReply) aRecordProblem(configured string, actual []string) string {
 	switch {
@@ -215,7 +224,7 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 
 	belongsToNode := func(address string) bool { return address == configured || slices.Contains(actual, address) }
 	switch {
-	case configured == "" && len(actual) == 0, len(r.Values) == 1 && belongsToNode(r.Values[0]):
+	case configured == "" && len(actual) == 0, xslices.All(r.Values, belongsToNode):
 		return ""
 	case !slices.ContainsFunc(r.Values, belongsToNode):
 		return foreignAddressProblem
@@ -319,7 +328,7 @@ func aRecordRemedy(node platform.Node, address string, reply resolverReply) chec
 // judgeHostsAgreement judges whether /etc/hosts and DNS give a node the same addresses.
 func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	replies, basis := v.repliesTo("A", node.Name)
-	withAddress := xslices.Filter(replies, func(r resolverReply) bool { return len(r.Values) > 0 })
+	withAddress := xslices.Filter(replies, resolverReply.hasValues)
 	_, hostsFileRead := v.hostsFile.Data()
 	listed, _ := v.hostsFileAddresses(node)
 
@@ -344,18 +353,19 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS both map %s to %s", node.Name, english.List(listed))
 	}
 
-	if v.isInstalledBehindNAT(node) {
+	switch {
+	case v.hasTwoOwnAddresses(node):
+		return hostsFileAgreementCheck.Skip(basis, node.Name, "/etc/hosts and DNS both have addresses of %s", node.Name)
+	case v.mayHaveTwoOwnAddresses(node):
+		return hostsFileAgreementCheck.Skip(basis, node.Name, unseenInterfacesSkipReason, node.Name)
+	case v.isInstalledBehindNAT(node):
 		return hostsFileAgreementCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name)
 	}
 
 	isOnInterface := func(address string) bool { return slices.Contains(v.interfaceAddressesOf(node), address) }
-	if v.setup.isOnlyServer(node.Name) && xslices.All(listed, isOnInterface) {
-		switch {
-		case xslices.All(v.addressesInDNS(node.Name), isOnInterface):
-			return hostsFileAgreementCheck.Skip(basis, node.Name, "/etc/hosts and DNS both have addresses of this single server")
-		case v.looksTranslated(node, xslices.Filter(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })):
-			return v.skipBehindNAT(hostsFileAgreementCheck, basis, node)
-		}
+	others := xslices.Filter(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
+	if v.setup.isOnlyServer(node.Name) && xslices.All(listed, isOnInterface) && v.looksTranslated(node, others) {
+		return v.skipBehindNAT(hostsFileAgreementCheck, basis, node)
 	}
 
 	if (xslices.All(listed, isOnInterface) || v.isOnlyInHostsFile(node)) && v.looksTranslated(node, withAddress) {

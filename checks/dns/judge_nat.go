@@ -50,13 +50,11 @@ func (v probingNode) isInstalledBehindNAT(node platform.Node) bool {
 // judgeTranslatedNode judges the A record of a node that seems to be behind NAT, by the address that Postfix uses for it.
 // If that address is not known, the finding is a warning, except on a single server.
 func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
-	routes := v.lmtpRoutes[strings.ToLower(node.Name)]
-	for _, route := range routes {
-		if route.Vantage == v.Vantage && route.isBroken() {
-			return judgeBrokenRoute(node, route)
-		}
+	if route, isBroken := v.findBrokenRoute(node); isBroken {
+		return judgeBrokenRoute(node, route)
 	}
 
+	routes := v.lmtpRoutes[strings.ToLower(node.Name)]
 	withEvidence := func(skip checks.Finding) checks.Finding {
 		if slices.ContainsFunc(routes, func(route observedRoute) bool { return route.Vantage == v.Vantage && route.works(node.Address) }) {
 			skip.Marks.Add(mark.EndsProblem)
@@ -91,6 +89,16 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 }
 
 const behindNATSkipReason = "%s is behind NAT, so DNS has its public address and /etc/hosts has its private one"
+
+// findBrokenRoute returns the route from the probing node's Postfix to a mailstore, if it is broken.
+func (v probingNode) findBrokenRoute(node platform.Node) (observedRoute, bool) {
+	for _, route := range v.lmtpRoutes[strings.ToLower(node.Name)] {
+		if route.Vantage == v.Vantage && route.isBroken() {
+			return route, true
+		}
+	}
+	return observedRoute{}, false
+}
 
 // judgeBrokenRoute returns the failure for a mailstore that Postfix tries to reach at the public address.
 func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {

@@ -76,10 +76,13 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 			findings = append(findings, v.inViewOfSingleServer(node, v.judgeHostsAgreement(node)))
 		}
 
-		reverseIsExact := v.setup.server == nil && v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
+		reverseIsExact := forwardIsExact && v.setup.server == nil && v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
 		if !reverseIsExact || !j.tally.CountPasses(reverseLookupCheck, dnsBasis, 1) {
 			finding := v.judgeNodePTR(node, platformNames)
-			if finding.Status != checks.Skip && !xnetip.IsPublic(node.Address) {
+			switch {
+			case v.publicAddressBesidePrivate(node).IsValid() && !v.setup.isOnlyServer(node.Name):
+				finding = keepWaiversOfPrivateAddress(finding)
+			case finding.Status != checks.Skip && !xnetip.IsPublic(node.Address):
 				replies, _ := v.repliesTo("PTR", want.address)
 				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
 			}

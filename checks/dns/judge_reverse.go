@@ -3,6 +3,7 @@ package dns
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -148,8 +149,12 @@ func (v probingNode) explainIrrelevantPTR(node platform.Node) string {
 		return node.Name + " is an address, not a name"
 	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
 		return "/etc/hosts maps " + node.Name + " to " + node.Address.String() + ", but the node does not have that address"
+	case !isPublic && v.mayHaveTwoOwnAddresses(node):
+		return fmt.Sprintf(unseenInterfacesSkipReason, node.Name)
 	case isOnlyServer && !isPublic:
 		return "the private address of a single server needs no PTR record"
+	case v.publicAddressBesidePrivate(node).IsValid():
+		return "the private address of " + node.Name + " needs no PTR record, because the node has a public one"
 	case isOnlyServer && v.isReplacedByStatedAddress(node):
 		return "the stated public address is not " + node.Address.String()
 	case !isPublic && !strings.Contains(node.Name, "."):
@@ -175,9 +180,14 @@ func (v probingNode) isReplacedByStatedAddress(node platform.Node) bool {
 	return isIPv4Address(v.setup.stated.PublicAddress) && !slices.Contains(v.sendingAddresses(), node.Address.String())
 }
 
-// judgeNodePTR judges the PTR record of a node's address. It is skipped if the address does not belong to the node,
-// because no PTR record would be right for it.
+// judgeNodePTR judges the PTR record of a node's address, or of the public one if it has two. It is skipped if the address
+// does not belong to the node, because no PTR record would be right for it.
 func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) checks.Finding {
+	// judgePublicPTRs covers the public address of a single server.
+	if public := v.publicAddressBesidePrivate(node); public.IsValid() && !v.setup.isServer(node.Name) {
+		node.Address = public
+	}
+
 	unobserved := checks.Unobserved(v.Vantage)
 	if reason := v.explainIrrelevantPTR(node); reason != "" {
 		return reverseLookupCheck.Skip(unobserved, node.Name, "%s", reason)
@@ -204,6 +214,16 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 			"the ansible_host value of %s (%s) differs from the node's address in DNS", node.Name, node.Address)
 	}
 	return finding
+}
+
+// publicAddressBesidePrivate returns the public address that DNS has for a node with two addresses of its own, if the node
+// is known by a private one. Otherwise it returns the zero address.
+func (v probingNode) publicAddressBesidePrivate(node platform.Node) netip.Addr {
+	public := xslices.Filter(v.addressesInDNS(node.Name), isPublicAddress)
+	if len(public) == 0 || xnetip.IsPublic(node.Address) || !v.hasTwoOwnAddresses(node) {
+		return netip.Addr{}
+	}
+	return parseAddress(public[0])
 }
 
 // judgeNodeAddress judges the PTR record of an address that is taken to be the node's.
