@@ -253,10 +253,13 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 			WithRemedy(v.unresolvedExchangerRemedy(domain, name)).
 			CausedBy(v.forwardLookupCauses(name)...)
 	case len(answer.Aliases) > 0:
-		return mxCheck.Warn(basis, domain,
+		finding := mxCheck.Warn(basis, domain,
 			"the MX host for %s, %s, is an alias, which some mail servers reject", domain, name).
 			Got("%s", evidence).
-			Want("an A record instead of a CNAME")
+			Want("an A record instead of a CNAME").
+			WithRemedy(v.aliasedExchangerRemedy(domain, name, answer))
+		// If the alias of a node leads to a wrong address, that address must not go into the A record.
+		return asConsequenceOf(finding, v.forwardLookupCauses(name)...)
 	case !slices.ContainsFunc(answer.Values, isPublicAddress):
 		return mxCheck.Pass(basis, domain, "%s (%s in internal DNS)", name, answer.describe())
 	}
@@ -273,6 +276,19 @@ func (v probingNode) unresolvedExchangerRemedy(domain, name string) checks.Remed
 		return checks.Fixf("On the DNS server, add an A record for %s.", name).Then(verifyRemedy("A", name))
 	}
 	return v.withMXRecord(checks.Fixf("If %s is the right name, give it an A record. Otherwise correct the MX record on the DNS server.", name), domain)
+}
+
+// aliasedExchangerRemedy returns the remedy for a mail exchanger whose name is an alias. The A records keep the addresses to
+// which the alias leads.
+func (v probingNode) aliasedExchangerRemedy(domain, name string, answer dnsAnswer) checks.Remedy {
+	records := xslices.Map(answer.Values, func(address string) shell.Command { return shell.Commandf("# %s. IN A %s", name, address) })
+	remedy := checks.Fixf("On the DNS server, replace the CNAME record of %s with the following A record.", name).
+		Run("%s", shell.Lines(records...)).AsText()
+
+	if _, isNode := v.topology.Node(name); !isNode && !isInDomain(name, domain) {
+		remedy = remedy.Then(checks.Fixf("If %s is not yours, point the MX record to %s instead.", name, answer.Aliases[len(answer.Aliases)-1]))
+	}
+	return remedy.Then(verifyRemedy("A", name))
 }
 
 // exchangerNames returns the sorted host names in the MX records of domain, from all resolvers.

@@ -174,6 +174,25 @@ var serverCases = map[string]serverCase{
 		problems: []string{"warn dns.forward mail.acme.net", "fail dns.mx acme.net"},
 		shows:    []string{"Publish it only after mail.acme.net has got its A record."},
 	},
+	"the MX host is an alias": {
+		changes:  fakedns.Zone{serverName: records("CNAME vm.hoster.org."), "vm.hoster.org": records("A " + publicAddress)},
+		problems: []string{"warn dns.mx acme.net"},
+		shows:    []string{"replace the CNAME record of mail.acme.net", "# mail.acme.net. IN A 203.0.113.10"},
+		omits:    []string{"IN MX", "not yours"},
+	},
+	"the MX host is an alias of another machine": {
+		changes:  fakedns.Zone{serverName: records("CNAME old.hoster.org."), "old.hoster.org": records("A 192.0.2.1")},
+		problems: []string{"fail dns.forward mail.acme.net"},
+		omits:    []string{"IN A 192.0.2.1"},
+	},
+	"the MX host is an alias in another domain": {
+		changes: fakedns.Zone{
+			"MX acme.net": records("MX 10 in.filter.org."), "in.filter.org": records("CNAME mx.filter.org."),
+			"TXT acme.net": records(`TXT "v=spf1 a:mail.acme.net -all"`),
+		},
+		problems: []string{"warn dns.mx acme.net"},
+		shows:    []string{"# in.filter.org. IN A 192.0.2.77", "If in.filter.org is not yours, point the MX record to mx.filter.org"},
+	},
 	"healthy behind NAT": {
 		shape: behindNAT,
 		shows: []string{
