@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/confine"
@@ -97,9 +98,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 		return report(basis, target, "%s cannot resolve external names through %s%s", v.Vantage, servers, consequence).
 			Got("%s", evidence).
 			Want("an address").
-			WithRemedy(checks.Fixf("Fix DNS forwarding or recursion on %s, or use %s to configure another resolver.",
-				servers, networkTool).
-				InspectHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers))
+			WithRemedy(v.externalNamesRemedy(scope, servers))
 	}
 
 	isMTA := scope.Vantage(v.Vantage).Phase == checks.Health && scope.Node(v.Vantage).Has(platform.ComponentMTA)
@@ -131,6 +130,20 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	}
 	responds.Marks.SetDecidingChecks(checks.NetworkOutboundID)
 	return []checks.Finding{responds, group}
+}
+
+// externalNamesRemedy returns the remedy for resolvers that fail for external names. Behind a proxy, a future MTA needs such
+// names only to deliver mail itself. An installed MTA's relay host is read from Postfix, so it needs no setting.
+func (v probingNode) externalNamesRemedy(scope checks.Scope, servers string) checks.Remedy {
+	remedy := checks.Fixf("Fix DNS forwarding or recursion on %s, or use %s to configure another resolver.", servers, networkTool).
+		InspectHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers)
+
+	mayBeMTA := scope.Node(v.Vantage).Has(platform.ComponentMTA) || soleserver.MayBe(scope, v.Vantage)
+	if !mayBeMTA || scope.Vantage(v.Vantage).Phase == checks.Health || v.relayHost() != "" {
+		return remedy
+	}
+	return remedy.Then(checks.Fixf("If only a proxy leads to the Internet, and Carbonio will send mail through a relay host " +
+		`(zimbraMtaRelayHost), set "relay_host: NAME" in the configuration (-c) instead.`))
 }
 
 // isDeliberateDenial reports whether an answer looks like the policy of a resolver for internal names only.
