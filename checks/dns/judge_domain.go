@@ -286,7 +286,8 @@ func (v probingNode) aliasedExchangerRemedy(domain, name string, answer dnsAnswe
 		Run("%s", shell.Lines(records...)).AsText()
 
 	if _, isNode := v.topology.Node(name); !isNode && !isInDomain(name, domain) {
-		remedy = remedy.Then(checks.Fixf("If %s is not yours, point the MX record to %s instead.", name, answer.Aliases[len(answer.Aliases)-1]))
+		canonical := answer.Aliases[len(answer.Aliases)-1]
+		remedy = remedy.Then(checks.Fixf("If %s is not yours, point the MX record to %s instead.", name, canonical))
 	}
 	return remedy.Then(verifyRemedy("A", name))
 }

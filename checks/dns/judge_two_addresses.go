@@ -4,6 +4,7 @@ package dns
 // offer a private network beside the public one.
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -29,20 +30,28 @@ func (v probingNode) hasTwoOwnAddresses(node platform.Node) bool {
 // mayHaveTwoOwnAddresses reports whether /etc/hosts and DNS differ about a node whose interfaces were not seen, in the same
 // way as they do about the probing node's own addresses. An address that is known as another node's rules that out.
 func (v probingNode) mayHaveTwoOwnAddresses(node platform.Node) bool {
-	if len(v.interfaceAddresses[strings.ToLower(node.Name)]) > 0 {
+	self, _ := v.topology.Node(v.Vantage)
+	if len(v.interfaceAddresses[strings.ToLower(node.Name)]) > 0 || !v.hasTwoOwnAddresses(self) {
 		return false
 	}
 
 	listed, _ := v.hostsFileAddresses(node)
 	inDNS := v.onlyAddressInDNS(node.Name)
-	isTaken := func(other platform.Node) bool {
-		return other.Name != node.Name && (other.Address == inDNS || v.onlyAddressInDNS(other.Name) == inDNS)
-	}
-	self, _ := v.topology.Node(v.Vantage)
+	differs := len(listed) == 1 && parseAddress(listed[0]).IsGlobalUnicast() && inDNS.IsGlobalUnicast() && listed[0] != inDNS.String()
+	isAlike := isPublicAddress(inDNS.String()) == slices.ContainsFunc(v.addressesInDNS(self.Name), isPublicAddress)
 
-	return len(listed) == 1 && inDNS.IsGlobalUnicast() && listed[0] != inDNS.String() && v.hasTwoOwnAddresses(self) &&
-		isPublicAddress(inDNS.String()) == slices.ContainsFunc(v.addressesInDNS(self.Name), isPublicAddress) &&
-		!slices.ContainsFunc(v.topology.Nodes, isTaken)
+	return differs && isAlike && !v.isAddressOfOtherNode(inDNS, node)
+}
+
+// isAddressOfOtherNode reports whether the topology, an A record or a PTR record gives the address to another node than this one.
+func (v probingNode) isAddressOfOtherNode(address netip.Addr, node platform.Node) bool {
+	replies, _ := v.repliesTo("PTR", address.String())
+
+	return slices.ContainsFunc(v.topology.Nodes, func(other platform.Node) bool {
+		namesOther := func(reply resolverReply) bool { return containsName(reply.Values, other.Name) }
+		return other.Name != node.Name &&
+			(other.Address == address || v.onlyAddressInDNS(other.Name) == address || slices.ContainsFunc(replies, namesOther))
+	})
 }
 
 const unseenInterfacesSkipReason = "%s may have two addresses, and its interfaces were not seen"

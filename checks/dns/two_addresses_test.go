@@ -83,7 +83,8 @@ func (c hosterCase) judge(t *testing.T, nodeSource string) []checks.Finding {
 		scope.Vantages = append(scope.Vantages, local.Vantages...)
 	}
 	if c.route != "" {
-		observations = append(observations, checks.Observation{Subject: "dns", Kind: "lmtp", Vantage: hosterNodes[0], Data: json.RawMessage(c.route)})
+		route := checks.Observation{Subject: "dns", Kind: "lmtp", Vantage: hosterNodes[0], Data: json.RawMessage(c.route)}
+		observations = append(observations, route)
 	}
 
 	return judgeServer(t, scope, observations)
@@ -168,6 +169,14 @@ func TestPeersWithUnseenAddressesShareOneFix(t *testing.T) {
 		warnings := xslices.Filter(findings, func(f checks.Finding) bool { return f.Status == checks.Warn })
 		assert.Equal(t, warnings[0].Remedy.String(), warnings[1].Remedy.String())
 	}
+}
+
+func TestPTRRecordsShowSwappedPeersToOneNode(t *testing.T) {
+	swapped := hosterCases["two records are swapped"]
+	swapped.isLocalRun = true
+
+	problems := listProblems(swapped.judge(t, "inventory"))
+	assert.Subset(t, problems, []string{"fail dns.forward mbox.acme.net", "fail dns.forward video.acme.net"})
 }
 
 func TestWaiversForTwoAddressesDoNotBecomeStale(t *testing.T) {
