@@ -30,7 +30,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 	machines := collectControllerResults(scope, observations)
 
-	working := findWorkingLogin(observations)
+	refusals := findRootRefusals(scope, observations)
 	unknownKeys := findUnknownHostKeys(observations)
 
 	triedLogins := map[string]bool{}
@@ -38,7 +38,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		if machines[result.Vantage].skipReason == "" {
 			triedLogins[result.Vantage] = true
 			keyVerdict := verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)
-			findings = append(findings, judgeLogin(result, working, unknownKeys[result.Vantage], keyVerdict))
+			finding := judgeLogin(result, refusals, unknownKeys[result.Vantage], keyVerdict)
+			findings = append(findings, refusals.deferToVisit(result, finding))
 		}
 	}
 
@@ -59,10 +60,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range fleetVisitProbe.Results(observations) {
 		// Up to version 0.4.0, fleet also visited 127.0.0.1.
 		if _, isNode := scope.Topology.Node(result.Target.Name); isNode || !xnetip.IsLocalhost(result.Target.Name) {
-			findings = append(findings, withVisitHeadline(judgeFleetVisit(scope, result), result.Target.Ask))
+			findings = append(findings, withVisitHeadline(judgeFleetVisit(scope, result, refusals), result.Target.Ask))
 		}
 	}
-	return findings, nil
+	return append(findings, judgeUnprivilegedVisits(scope, observations)...), nil
 }
 
 // judgeAnsibleAndCollections returns the findings of the checks control.ansible and control.collections.

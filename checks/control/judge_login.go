@@ -16,7 +16,7 @@ type loginResult = checks.ProbeResult[loginParams, loginOutcome]
 // A problem that locks out every client is always a failure. Such a failure refers to the network finding that may be
 // its cause.
 // For a problem with this user's keys, the function keyVerdict creates the finding, as a warning or as a failure.
-func judgeLogin(result loginResult, working workingLogin, unknownKeys []loginParams, keyVerdict verdictFunc) checks.Finding {
+func judgeLogin(result loginResult, refusals rootRefusals, unknownKeys []loginParams, keyVerdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask
 	port := cmp.Or(params.Port, defaultSSHPort)
@@ -39,6 +39,10 @@ func judgeLogin(result loginResult, working workingLogin, unknownKeys []loginPar
 			CausedBy(outcome.downNodeRefs(node)...)
 	case params.Vault != "":
 		return judgeLoginBesideVault(result, outcome)
+	case outcome.isRedirected(), outcome.State == loginKeyRefused && params.User == rootUser:
+		return keyVerdict(result, node, "%s refuses the login as root", node).
+			Got("%s", outcome.Message).
+			WithRemedy(refusals.remedy(node))
 	}
 
 	switch outcome.State {
@@ -69,7 +73,7 @@ func judgeLogin(result loginResult, working workingLogin, unknownKeys []loginPar
 	case loginCommandRefused:
 		return keyVerdict(result, node, "%s can log in to %s, but cannot run commands there", params.User, node).
 			Got("%s", outcome.Message).
-			WithRemedy(restrictedLoginRemedy(result, outcome, working))
+			WithRemedy(restrictedLoginRemedy(node, params, outcome))
 	case loginDNSUnavailable:
 		return sshCheck.Unknown(result, node, "could not resolve %s because no name server responded", params.Host).
 			Got("%s", outcome.Message).

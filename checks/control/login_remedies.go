@@ -4,7 +4,6 @@ package control
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -16,89 +15,30 @@ import (
 
 const defaultSSHPort = 22
 
-// A workingLogin describes the nodes that refuse commands from root because of cloud-init, but that "carbonio-check
-// fleet" reached as another user.
-type workingLogin struct {
-	visit Visit
-	nodes []string
-}
-
-func findWorkingLogin(observations checks.Observations) workingLogin {
-	visits := map[string]Visit{}
-	for result := range fleetVisitProbe.Results(observations) {
-		if _, succeeded := result.Data(); succeeded {
-			visits[result.Target.Name] = result.Target.Ask
-		}
-	}
-
-	var working workingLogin
-	for result := range loginProbe.Results(observations) {
-		visit, wasVisited := visits[result.Target.Name]
-		if outcome, _ := result.Data(); wasVisited && outcome.isBlockedByCloudInit() {
-			working.visit = visit
-			working.nodes = append(working.nodes, result.Target.Name)
-		}
-	}
-	return working
-}
-
-// isBlockedByCloudInit reports whether the node ran the command that cloud-init puts in front of root's key. The text is
-// that of DISABLE_USER_OPTS in cloud-init's ssh_util.py.
-func (o loginOutcome) isBlockedByCloudInit() bool {
-	return o.State == loginCommandRefused && strings.Contains(o.Message, "Please login as the user")
-}
-
 // hasExpiredPassword reports whether sshd demands a new password, which it does even after a login with a key.
 func (o loginOutcome) hasExpiredPassword() bool {
 	return strings.Contains(o.Message, "Password change required") || strings.Contains(o.Message, "password has expired")
 }
 
 // restrictedLoginRemedy returns the remedy for a node that accepts the key, but does not run the command.
-func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working workingLogin) checks.Remedy {
-	node, params := result.Target.Name, result.Target.Ask
-	allowRoot := checks.Fixf("Remove the cloud image's forced command that blocks root's SSH key.")
-
-	switch {
-	case outcome.hasExpiredPassword():
+func restrictedLoginRemedy(node string, params loginParams, outcome loginOutcome) checks.Remedy {
+	if outcome.hasExpiredPassword() {
 		return checks.Fixf("Log in manually, and change the expired password of the user %s.", params.User).
 			RunHere("ssh %s", params.sshDestination())
-	case !outcome.isBlockedByCloudInit():
-		return checks.Fixf("Remove the forced command for %s on %s, or correct that user's login shell. A forced "+
-			"command is set either in ~/.ssh/authorized_keys or in the ForceCommand option of sshd.", params.User, node)
-	case slices.Contains(working.nodes, node):
-		return working.visit.ansibleRemedy(allowRoot, strings.Join(working.nodes, ","),
-			`-b -m replace -a 'path=/root/.ssh/authorized_keys regexp="^no-port-forwarding.*exit 142. " backup=true'`)
 	}
-
-	const keysPath = "/root/.ssh/authorized_keys"
-	unblock := safecmd.Edit(keysPath, `sed -i --follow-symlinks 's/^no-port-forwarding.*exit 142" //' %s`, keysPath)
-	edit := checks.Edit{Path: keysPath, Old: `no-port-forwarding,… exit 142" KEY`, New: "KEY"}
-	return allowRoot.
-		RunOn(node, "%s", fixtext.AsEdits(unblock, edit)).
-		Then(useAnotherUserRemedy)
+	return checks.Fixf("Remove the forced command for %s on %s, or correct that user's login shell. A forced "+
+		"command is set either in ~/.ssh/authorized_keys or in the ForceCommand option of sshd.", params.User, node)
 }
 
-var useAnotherUserRemedy = checks.Fixf("If root logins are not allowed, set ansible_user and ansible_become in the " +
-	"inventory. For a single run, pass Ansible's --user and --become options to the fleet command.")
-
-// refusedKeyRemedy returns the remedy for a node that accepts none of the user's keys.
+// refusedKeyRemedy returns the remedy for a node that accepts none of the keys for another user than root.
 func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) checks.Remedy {
-	// ssh-copy-id logs in with a password. By default sshd offers that to root too, but never accepts it.
-	offersPassword := strings.Contains(outcome.Message, "password") || strings.Contains(outcome.Message, "keyboard-interactive")
-	if offersPassword && params.User != rootUser {
+	// ssh-copy-id logs in with a password.
+	if strings.Contains(outcome.Message, "password") || strings.Contains(outcome.Message, "keyboard-interactive") {
 		return checks.Fixf("Copy your public key to %s. You will need the password of the user %s.", node, params.User).
 			RunHere("ssh-copy-id %s", params.sshDestination())
 	}
-
-	addKey := checks.Fixf("Log in to %s on its console or as another user, and add your public key to ~%s/.ssh/authorized_keys.",
+	return checks.Fixf("Log in to %s on its console or as another user, and add your public key to ~%s/.ssh/authorized_keys.",
 		node, params.User)
-	if params.User != rootUser {
-		return addKey
-	}
-	return addKey.Then(
-		checks.Fixf("Check that sshd's PermitRootLogin option allows key logins.").InspectOn(node, "sshd -T | grep permitrootlogin"),
-		useAnotherUserRemedy,
-	)
 }
 
 // inspectSSHServerRemedy returns a remedy that shows the state and the log of the node's SSH server.

@@ -72,21 +72,20 @@ var oldPythonErrorPattern = lazyregexp.New(`future feature annotations is not de
 // observations of releases up to 0.4.0 hold.
 var requireTTYPattern = lazyregexp.New(`\(requiretty\)|you must have a tty to run sudo`)
 
-func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
+func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams], refusals rootRefusals) checks.Finding {
 	node := result.Target.Name
 	if _, ok := result.Data(); ok {
 		return FleetNodesCheck.Pass(result, node, "the checks ran on %s", node)
 	}
 
-	// Observations from carbonio-check 0.2.0 do not record Ansible's login options, so the usual options are assumed
-	// for them.
-	visit := result.Target.Ask
-	if len(visit.Options)+len(visit.Withheld) == 0 && scope.Topology.Inventory != nil {
-		visit.Options = []string{"--inventory=" + scope.Topology.Inventory.File, "--user=root"}
-	}
-
+	visit := result.Target.Ask.orUsualOptions(scope)
 	finding := FleetNodesCheck.UnknownFromProbe(result, node)
 	switch {
+	case visit.wasRefusedAsRoot():
+		return FleetNodesCheck.Unknown(result, node, "%s refuses the login as root", node).
+			Got("%s", checks.TruncateErrorDetail(visit.Why)).
+			CausedBy(sshCheck.Ref(node)).
+			WithRemedy(refusals.remedy(node))
 	case oldPythonErrorPattern.MatchString(visit.Why):
 		return FleetNodesCheck.Unknown(result, node, "Python on %s is too old for the control node's Ansible version", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
@@ -148,14 +147,38 @@ func (v Visit) ansibleRemedy(sentence checks.Remedy, hosts string, moduleArgs sh
 
 // withoutPipeliningRemedy returns the remedy that repeats the run with the same login, but without pipelining.
 func (v Visit) withoutPipeliningRemedy() checks.Remedy {
-	inventories := xslices.Filter(v.Options, isInventoryOption)
-	command := shell.Join(" ",
-		shell.Commandf("carbonio-check fleet"), joinOptions(inventories),
-		shell.Commandf("--"), joinOptions(v.LoginOptions()), shell.Commandf("-e ansible_ssh_pipelining=false"))
+	sentence := checks.Fixf("Repeat the run without pipelining, and keep any other arguments that you gave. " +
+		"Any secrets then pass through a temporary file on the node.")
+	return v.fleetRemedy(sentence, shell.Commandf("-e ansible_ssh_pipelining=false"))
+}
 
-	remedy := checks.Fixf("Repeat the run without pipelining, and keep any other arguments that you gave. "+
-		"Any secrets then pass through a temporary file on the node.").RunHere("%s", command)
-	return v.remindOfWithheldOptions(remedy)
+// fleetRemedy returns the sentence followed by a command that runs fleet with the same login, and further options for Ansible.
+func (v Visit) fleetRemedy(sentence checks.Remedy, further shell.Command) checks.Remedy {
+	inventories := xslices.Map(xslices.Filter(v.Options, isInventoryOption), func(option string) shell.Command {
+		return shell.Commandf("-i %s", strings.TrimPrefix(option, "--inventory="))
+	})
+	ansibleOptions := shell.Join(" ", shell.Commandf("--"), joinOptions(v.LoginOptions()), further)
+
+	// Ansible's options get a line of their own, so that a long list of names does not tear them apart.
+	return v.remindOfWithheldOptions(sentence.RunHere("carbonio-check fleet %s \\\n  %s", shell.Join(" ", inventories...), ansibleOptions))
+}
+
+// orUsualOptions returns the visit, with the options that Carbonio's manual shows if it has none. Release 0.2.0 did not
+// record them.
+func (v Visit) orUsualOptions(scope checks.Scope) Visit {
+	if len(v.Options)+len(v.Withheld) == 0 && scope.Topology.Inventory != nil {
+		v.Options = []string{"--inventory=" + scope.Topology.Inventory.File, "--user=root"}
+	}
+	return v
+}
+
+// without returns the visit without the options that have the given flags.
+func (v Visit) without(flags ...string) Visit {
+	v.Options = xslices.Filter(v.Options, func(option string) bool {
+		flag, _, _ := strings.Cut(option, "=")
+		return !slices.Contains(flags, flag)
+	})
+	return v
 }
 
 // joinOptions returns recorded options, such as "--user=admin", as a part of a command.

@@ -39,6 +39,10 @@ func DownNodeRefs(node string) []checks.FindingRef {
 	return []checks.FindingRef{checks.PingRef(node), Ref(checks.NetworkPortID, node), Down.On(node).Ref()}
 }
 
+// NodesWithoutRootRef returns a reference to the group of the results that are missing because fleet ran without root.
+// Other runs have no such group.
+func NodesWithoutRootRef() checks.FindingRef { return Ref(checks.ControlNodesID, "nodes without root") }
+
 // OtherNamesOf returns the references that match the finding apart from [RefOf]: its aliases and its faults.
 func OtherNamesOf(finding *checks.Finding) []checks.FindingRef {
 	return slices.Concat(finding.Aliases, xslices.Map(finding.Marks.Faults(), checks.FaultRef))
