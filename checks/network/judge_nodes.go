@@ -111,6 +111,9 @@ func (p measuredPeer) isLimitedByLocalMTU() bool {
 // On a large platform, passes are counted instead of being listed one by one.
 func (v *probingNode) judgePeer(p *measuredPeer) {
 	report := func(finding checks.Finding, traffic trafficSet) {
+		if finding.Status == checks.Unknown && p.PingError != nil && p.PingError.Code == checks.CodePermissionDenied {
+			finding.Whole = fault.NodesWithoutRootRef()
+		}
 		v.reportTrafficFinding(finding, p.Target.Node, p.Target.Address, traffic)
 	}
 	if p.Target.Address == "" {
