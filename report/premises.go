@@ -141,11 +141,15 @@ func describeUnchecked(report Report) string {
 	unprivileged := xslices.Filter(vantages, func(vantage checks.Vantage) bool { return vantage.Unprivileged })
 	switch {
 	case len(unprivileged) == 0:
-	case len(vantages) == 1:
+	case len(vantages) == 1 && !report.Run.Login.IsKnown:
 		parts = append(parts, "not run as root, which some checks and the fixes need (use sudo)")
 	default:
 		nodes := xslices.Map(unprivileged, func(vantage checks.Vantage) string { return vantage.Node })
-		parts = append(parts, "not run as root on "+listWithAnd(nodes, maxNamesInList))
+		text := "not run as root on " + listWithAnd(nodes, maxNamesInList)
+		if report.Run.Login.IsKnown {
+			text += " (needs --become)"
+		}
+		parts = append(parts, text)
 	}
 	return strings.Join(parts, "; ")
 }

@@ -61,6 +61,12 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 	}
 }
 
+func TestFleetWithoutRootNamesBecome(t *testing.T) {
+	run := RunInfo{Vantages: []checks.Vantage{{Node: fqdn("svc1"), Unprivileged: true}}, Login: AnsibleLogin{IsKnown: true}}
+
+	assert.Equal(t, "not run as root on "+fqdn("svc1")+" (needs --become)", describeUnchecked(Report{Run: run}))
+}
+
 func TestLinesBesideTheVerdictFitTheScreen(t *testing.T) {
 	r := faultsScenario().report(Options{})
 	r.Run.FailingMethods = []preinstall.FailingMethod{
