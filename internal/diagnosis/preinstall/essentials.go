@@ -85,7 +85,10 @@ func listMarkedOmissions(scope checks.Scope, findings []checks.Finding) []Omissi
 
 	if len(scope.Vantages) > 1 {
 		for i, omission := range omissions {
-			omissions[i].Reason += " on " + english.ListUpTo(nodes[omission], maxNamedNodes)
+			// A finding about the whole platform comes from no node.
+			if named := nodes[omission]; named[0] != "" {
+				omissions[i].Reason += " on " + english.ListUpTo(named, maxNamedNodes)
+			}
 		}
 	}
 	return omissions
