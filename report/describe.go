@@ -44,6 +44,8 @@ type describer struct {
 	quotedCauses map[string]bool
 	// verdictCounts is the overview's field of that name.
 	verdictCounts map[Ref]int
+	// inventoryCommand is the result of [Report.inventoryCommand].
+	inventoryCommand string
 }
 
 func newDescriber(report Report) describer {
@@ -57,6 +59,8 @@ func newDescriber(report Report) describer {
 		observedNodes: observed,
 		entryNumbers:  overview.numbersByRef,
 		verdictCounts: overview.verdictCounts,
+
+		inventoryCommand: report.inventoryCommand(),
 	}
 }
 

@@ -24,6 +24,8 @@ type problemEntry struct {
 	isTooBusy bool
 	// waitingMail lists the MTAs whose deferred mail the entry's fix ends by retrying.
 	waitingMail []string
+	// exampleInventory is the inventory with which the entry's fix ends. At most one entry has it.
+	exampleInventory string
 
 	blockedChecks []blockedCheckCount // for each check, how many results were skipped because of this problem
 	consequences  []Result            // the skipped results and the outages that this problem caused

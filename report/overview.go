@@ -97,6 +97,8 @@ func (r Report) overview() *overview {
 func newOverview(report Report) *overview {
 	results, incidents := report.Findings, report.incidents()
 	entries := newEntries(incidents.Open, results)
+	placeExampleInventory(entries)
+
 	o := &overview{
 		incidents:     incidents.Open,
 		subjects:      totalsBySubject(results, report.modules, Result.Subject),

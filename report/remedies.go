@@ -108,7 +108,7 @@ func (d describer) remediesOfEntry(entry *problemEntry) []checks.Remedy {
 	if len(entry.linesRelatedAs(incident.SameError)) > 0 {
 		*last = append(*last, checks.Step{Advice: "Do the same for the others that have this error."})
 	}
-	*last = last.Then(apply.RetryWaitingMail(entry.waitingMail, *last))
+	*last = last.Then(apply.RetryWaitingMail(entry.waitingMail, *last), d.inventorySteps(entry))
 	return remedies
 }
 

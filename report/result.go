@@ -94,6 +94,8 @@ type Result struct {
 	errorLines []string
 	// screenSubject is the subject under which the screen counts the result, or "" for that of its check.
 	screenSubject string
+	// exampleInventory is [mark.Set.ExampleInventory].
+	exampleInventory string
 	// hasOmission is set if the result has left something unchecked that is named beside the verdict.
 	hasOmission bool
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
@@ -215,6 +217,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	result.screenSubject = finding.Marks.Subject()
+	result.exampleInventory = finding.Marks.ExampleInventory()
 	result.hasOmission = finding.Marks.Omission() != nil || finding.Marks.Has(mark.OtherNodeMayServe)
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)

@@ -17,7 +17,6 @@ import (
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/internal/cli/tripstate"
-	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report"
 )
 
@@ -48,7 +47,7 @@ are still checked.`,
 				names, opts.AnsibleArgs = args[:dash], args[dash:]
 			}
 			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
-			reportOpts.Invocation = invocation.Invocation{Command: repeatCommand(cmd), IsUnderSudo: isUnderSudo()}
+			reportOpts.Invocation = describeInvocation(cmd)
 			env := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
 			return checkFleet(cmd.Context(), env, opts, reportOpts, names)
 		},

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 	"carbonio-check/report/terminal"
@@ -21,8 +22,24 @@ import (
 // programName is the word with which the user has started the program.
 var programName = "carbonio-check"
 
+// describeInvocation returns what the command line tells about a run of checks.
+func describeInvocation(cmd *cobra.Command) invocation.Invocation {
+	wordsWithInventory := func(flag *pflag.Flag) []string {
+		if flag.Name == "inventory" {
+			return []string{"-i", invocation.InventoryPath}
+		}
+		return flagWords(flag)
+	}
+
+	return invocation.Invocation{
+		Command:          repeatCommand(cmd, flagWords),
+		InventoryCommand: repeatCommand(cmd, wordsWithInventory),
+		IsUnderSudo:      isUnderSudo(),
+	}
+}
+
 // repeatCommand returns a command line that runs the same checks as cmd, with the default output. It ends before "--".
-func repeatCommand(cmd *cobra.Command) string {
+func repeatCommand(cmd *cobra.Command, wordsOf func(*pflag.Flag) []string) string {
 	words := append([]string{programName}, strings.Fields(cmd.CommandPath())[1:]...)
 	if isUnderSudo() {
 		words = slices.Insert(words, 0, "sudo")
@@ -32,7 +49,7 @@ func repeatCommand(cmd *cobra.Command) string {
 
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if group := help.GroupOf(flag); group != outputFlagGroup && group != scheduledFlagGroup && flag.Name != "debug" {
-			words = append(words, flagWords(flag)...)
+			words = append(words, wordsOf(flag)...)
 		}
 	})
 

@@ -21,7 +21,6 @@ import (
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/internal/cli/tripstate"
-	"carbonio-check/internal/model/invocation"
 	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -79,7 +78,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 			}
 			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
 			opts.probes, names = observe.ExpandOutages(opts.probes, names)
-			opts.report.Invocation = invocation.Invocation{Command: repeatCommand(cmd), IsUnderSudo: isUnderSudo()}
+			opts.report.Invocation = describeInvocation(cmd)
 			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
 			return checkThisNode(cmd.Context(), env, opts, names)
 		},

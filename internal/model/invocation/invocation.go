@@ -6,11 +6,16 @@ import (
 	"encoding/hex"
 )
 
+// InventoryPath is the name that a report suggests for a new inventory.
+const InventoryPath = "inventory"
+
 // An Invocation holds the facts about a command line that the observations lack. Any of them may be unknown.
 type Invocation struct {
 	// Command runs the same checks again, and is safe to paste. It lacks the options for the output, and those for
 	// Ansible, which may hold secrets.
 	Command string
+	// InventoryCommand is like Command, with [InventoryPath] as the only value of -i.
+	InventoryCommand string
 	// IsUnderSudo is set if the program runs as root, but the user's shell does not.
 	IsUnderSudo bool
 	// ScriptPath and PlaybookPath are the files that the run writes in these formats.

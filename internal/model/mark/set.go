@@ -26,6 +26,7 @@ type content struct {
 	verboseEvidence []string
 	plainMessage    string
 	certificate     string
+	inventory       string
 	closedPorts     []int
 	lostSpares      []Spare
 	formerNames     []Name
@@ -120,6 +121,12 @@ func (s Set) ClosedPorts() []int { return s.read().closedPorts }
 
 // SetClosedPorts sets the ports that the firewall closes.
 func (s *Set) SetClosedPorts(ports []int) { s.detach().closedPorts = ports }
+
+// ExampleInventory returns "" unless the finding's fix needs the roles of the nodes that the user has listed.
+func (s Set) ExampleInventory() string { return s.read().inventory }
+
+// SetExampleInventory sets the lines of an inventory with those nodes. A report shows them once.
+func (s *Set) SetExampleInventory(lines string) { s.detach().inventory = lines }
 
 // Reserve returns nil unless the finding is a warning about free space.
 func (s Set) Reserve() *Reserve { return s.read().reserve }
