@@ -105,8 +105,9 @@ var portCheck = &checks.Check{
 			"skipped even if its exporter is installed, and a dropped one fails even if it is not.",
 		"Only default ports are tested. One that LDAP has moved is skipped, and fails if no node of the run can read LDAP directly.",
 		"While the components are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
-			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. It does so " +
-			"even if one node is to hold a component together with all its clients, as PostgreSQL's node does without connectors.",
+			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. Ports that " +
+			"some layout does not need are only named below the verdict: 5432, and all those of an MTA or a proxy that may share the " +
+			"mailstore's node.",
 		"The syslog server is known only from an inventory.",
 		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
 			"changes the default zone, and says so.",

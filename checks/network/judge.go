@@ -67,6 +67,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	if index.hasUnknownRoles() && hasTriedPorts {
 		findings = addRolePorts(findings, index.judgeRolePorts(observations))
 	}
+	addExampleInventory(scope, findings)
 	return findings, nil
 }
 

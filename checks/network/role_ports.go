@@ -12,14 +12,19 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/exampleinventory"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
-const rolePortsTarget = "ports of the roles"
+const (
+	rolePortsTarget      = "ports of the roles"
+	rolePortsLeftMessage = "the roles' ports remain to be checked, because only an inventory (-i) names the roles"
+)
 
 // A requiredRole is a role that every platform has, and to which other roles connect.
 type requiredRole struct {
@@ -40,9 +45,12 @@ var requiredRoles = []requiredRole{
 var lifeSignPorts = []int{22, 8301}
 
 // ports returns the role's TCP ports, without those that only HA or the Advanced edition needs.
-func (r requiredRole) ports(release platform.Release) []int {
+func (r requiredRole) ports(release platform.Release) []int { return r.portsFor(release, r.clients...) }
+
+// portsFor is like ports, for only some of the clients.
+func (r requiredRole) portsFor(release platform.Release, clients ...platform.Component) []int {
 	const patroniPort = 8008
-	client, server := platform.Node{Components: r.clients}, platform.Node{Components: []platform.Component{r.component}}
+	client, server := platform.Node{Components: clients}, platform.Node{Components: []platform.Component{r.component}}
 
 	var numbers []int
 	for _, edge := range platform.EdgesBetween(client, server, release) {
@@ -52,6 +60,16 @@ func (r requiredRole) ports(release platform.Release) []int {
 		}
 	}
 	return xslices.SortedUnique(numbers)
+}
+
+// mayHaveLocalClients reports whether the ports are closed just as if some or all of the role's clients were on its own node,
+// where they need no open port. PostgreSQL has no other clients without HA, and the MTA may share the mailstore's node.
+func (r requiredRole) mayHaveLocalClients(release platform.Release, closed []int) bool {
+	open := xslices.Filter(r.ports(release), func(port int) bool { return !slices.Contains(closed, port) })
+
+	return slices.ContainsFunc(r.clients, func(remoteClient platform.Component) bool {
+		return len(open) == 0 || slices.Equal(open, r.portsFor(release, remoteClient))
+	})
 }
 
 // possibleRolePorts returns the TCP ports of all required roles, or nil if this node's roles are known.
@@ -82,13 +100,25 @@ func (p *platformIndex) hasUnknownRoles() bool {
 	return len(p.nodes) > 1 && !p.anyInstalled && slices.ContainsFunc(p.nodes, hasNoRoles) && !p.scope.IsSingleServer()
 }
 
+// nameRolesRemedy is the last step of every fix that needs the roles.
+var nameRolesRemedy = checks.Fixf("To get the commands for those ports, name the components in an inventory (-i).")
+
 // withRolePortsLeft returns the remedy for a firewall, followed by what it leaves closed while the roles are unknown.
 func (p *platformIndex) withRolePortsLeft(remedy checks.Remedy) checks.Remedy {
 	if !p.hasUnknownRoles() {
 		return remedy
 	}
-	return remedy.Then(checks.Fixf("This does not open the components' ports, such as LDAP's, which remain to be checked " +
-		"for each node. For that, name the components in an inventory (-i)."))
+	return remedy.Then(checks.Fixf("This does not open the components' ports, such as LDAP's."), nameRolesRemedy)
+}
+
+// addExampleInventory modifies the findings in place. Those whose remedy asks for an inventory get one to start from.
+func addExampleInventory(scope checks.Scope, findings []checks.Finding) {
+	inventory := exampleinventory.Format(scope)
+	for finding := range xslices.Pointers(findings) {
+		if inventory != "" && slices.Contains(finding.Remedy, nameRolesRemedy[0]) {
+			finding.Marks.SetExampleInventory(inventory)
+		}
+	}
 }
 
 // countBlockedClients returns, by node and port, how many nodes reach that node but not that port.
@@ -121,6 +151,7 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 	blockedClients := p.countBlockedClients(observations)
 
 	var roles, evidence []string
+	var undecided []int
 	for _, role := range requiredRoles {
 		// A firewall may rightly admit only one node to a role, unless every node is its client.
 		tooMany := len(p.nodes) - 1
@@ -131,12 +162,20 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		closed := xslices.Filter(role.ports(p.scope.Release), func(port int) bool {
 			return xslices.All(p.nodes, func(node *indexedNode) bool { return blockedClients[node][port] >= tooMany })
 		})
-		if len(closed) > 0 {
+		switch {
+		case len(closed) == 0:
+		case role.mayHaveLocalClients(p.scope.Release, closed):
+			undecided = append(undecided, closed...)
+		default:
 			roles = append(roles, role.name)
 			evidence = append(evidence, fmt.Sprintf("%s (%s)", english.Named("TCP port", xslices.Map(closed, strconv.Itoa)), role.name))
 		}
 	}
-	if len(roles) == 0 {
+	switch {
+	case len(roles) > 0:
+	case len(undecided) > 0:
+		return skipClosedRolePorts(undecided)
+	default:
 		return p.skipRolePorts(blockedClients)
 	}
 
@@ -144,15 +183,26 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		"no node accepts the other nodes' connections for %s", english.List(roles)).
 		Got("blocked on every node: %s", english.List(evidence)).
 		WithRemedy(checks.Fixf("In the firewalls, open each component's ports on the node that will have that component, only to the other " +
-			"nodes. To get the exact ports for your layout, and the commands, name the components in an inventory (-i)."))
+			"nodes.").Then(nameRolesRemedy))
 	return headline.Mark(failure, "a firewall blocks other nodes", "nodes reach the port again")
+}
+
+// skipClosedRolePorts returns the finding for ports that all nodes close, which is right for some layouts. It is an omission,
+// because a reminder may lose its reason on a full screen.
+func skipClosedRolePorts(ports []int) checks.Finding {
+	closed := english.ListUpTo(xslices.Map(ports, strconv.Itoa), maxNamesPerMessage) +
+		english.ByCount(len(ports), " is", " are") + " closed on every node"
+
+	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, rolePortsLeftMessage+"; %s", closed)
+	skip.Marks.SetOmission(mark.Omission{Name: "the components' ports", Reason: closed + "; only an inventory shows whether that matters"})
+	return skip
 }
 
 // skipRolePorts returns the finding for ports that remain to be checked. It names the nodes that close some.
 func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
 	const maxNames = 3
 	reminder := soleserver.InventoryReminder("the components' ports")
-	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
+	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, rolePortsLeftMessage)
 
 	var nodes []string
 	var ports []int

@@ -17,6 +17,10 @@ import (
 // A portFilter reports whether a firewall blocks a connection. The nodes are 'a', 'b' and 'c'.
 type portFilter func(from, to byte, port int) bool
 
+func closedEverywhere(ports ...int) portFilter {
+	return func(_, _ byte, port int) bool { return slices.Contains(ports, port) }
+}
+
 // judgeListedNodes returns the finding on the roles' ports of three nodes that listen.
 func judgeListedNodes(t *testing.T, isBlocked portFilter, whenBlocked peer.Contact) checks.Finding {
 	t.Helper()
@@ -64,8 +68,13 @@ func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 		want      string
 	}{
 		"no firewall":           {func(_, _ byte, _ int) bool { return false }, "^skip .*remain to be checked.*names the roles$"},
-		"only the mesh is open": {func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*LDAP, PostgreSQL, .*mailstore"},
-		"one port is closed":    {func(_, _ byte, port int) bool { return port == 5432 }, "^fail .*for PostgreSQL$"},
+		"only the mesh is open": {func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*for LDAP and the Consul server$"},
+		"one port is closed":    {closedEverywhere(7025), "^fail .*for the mailstore$"},
+		"no database connector": {closedEverywhere(5432), "^skip .*; 5432 is closed on every node$"},
+		"MTA on the mailstore":  {closedEverywhere(7025, 7073), "^skip .*; 7025, 7073 are closed on every node$"},
+		"proxy on it too": {
+			closedEverywhere(5432, 7025, 7071, 7072, 7073, 7110, 7143, 7993, 7995, 8080), "^skip .*; 5432, .* are closed on every node$",
+		},
 		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^skip .*389 is closed on b.* c$"},
 		"but not to all nodes":  {func(from, to byte, port int) bool { return port == 389 && (to != 'a' || from == 'c') }, "^fail .*for LDAP$"},
 		"LMTP only for the MTA": {func(from, to byte, port int) bool { return port == 7025 && (to != 'a' || from == 'c') }, "^skip"},
@@ -76,6 +85,31 @@ func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 			assert.Regexp(t, test.want, string(finding.Status)+" "+finding.Message.String(), "%s, %s", name, whenBlocked.State)
 		}
 	}
+}
+
+func TestClosedDatabasePortIsNamedBelowTheVerdict(t *testing.T) {
+	omission := judgeListedNodes(t, closedEverywhere(5432), peer.Contact{State: peer.NoResponse}).Marks.Omission()
+
+	require.NotNil(t, omission)
+	assert.Contains(t, omission.Reason, "5432 is closed on every node")
+}
+
+func TestOnlyFixesThatNeedTheRolesGetAnInventory(t *testing.T) {
+	list, err := platform.ReadInventory("a.example.com,b.example.com,c.example.com")
+	require.NoError(t, err)
+	index := newPlatformIndex(checks.Scope{Topology: list.Topology()}, checks.NewObservations(nil))
+	blocked := portCheck.Fail(inferredFromAllNodes, allNodesTarget, "blocked")
+
+	findings := []checks.Finding{
+		judgeListedNodes(t, closedEverywhere(389), peer.Contact{State: peer.NoResponse}),
+		blocked.WithRemedy(index.withRolePortsLeft(checks.Fixf("Open port 8301."))),
+		blocked.WithRemedy(unreachableNodeRemedy("b.example.com", "192.0.2.2")),
+	}
+	addExampleInventory(index.scope, findings)
+
+	assert.Contains(t, findings[0].Marks.ExampleInventory(), "\nc.example.com\n")
+	assert.NotEmpty(t, findings[1].Marks.ExampleInventory())
+	assert.Empty(t, findings[2].Marks.ExampleInventory())
 }
 
 func TestUnreachableNodeMayStillServeARole(t *testing.T) {
