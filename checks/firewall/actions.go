@@ -97,6 +97,15 @@ func (a OpenPorts) isAlreadyOpen() bool {
 	})
 }
 
+// IsNeeded reports whether the firewall's rules are known, and close all the ports to all the sources.
+func (a OpenPorts) IsNeeded() bool {
+	connections := a.connections()
+	return len(connections) > 0 && xslices.All(connections, func(attempt connection) bool {
+		access, _ := a.Firewall.decide(attempt)
+		return access == Closed
+	})
+}
+
 // withRangeEnds returns the connections, and for each range of ports also those to its first and its last port.
 func withRangeEnds(connections []connection) []connection {
 	all := slices.Clone(connections)

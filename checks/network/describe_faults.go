@@ -242,7 +242,7 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 
 	remedy := d.unblockRemedy(edges)
 	mayDropOutgoing := slices.ContainsFunc(edges, func(edge trafficEdge) bool {
-		return edge.from == node.index && d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
+		return edge.from == node.index && d.isSilentlyDropped(edge) && !d.isClosedAtDestination(edge)
 	})
 	if mayDropOutgoing {
 		remedy = checks.Fixf("Check whether the firewall on %s drops outgoing packets or their replies. Continue with "+

@@ -90,6 +90,11 @@ func (d *networkDiagnosis) isSilentlyDropped(edge trafficEdge) bool {
 	return d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
 }
 
+// isClosedAtDestination reports whether the rules of the destination's own firewall explain the failed ports.
+func (d *networkDiagnosis) isClosedAtDestination(edge trafficEdge) bool {
+	return d.nodes[edge.to].openPorts([]netip.Addr{d.nodes[edge.from].Address}, edge.traffic).IsNeeded()
+}
+
 // unblockRemedy returns a remedy that lets the given failed traffic through, at each place where it is blocked.
 // If several pairs of nodes are blocked in the same way and a person has to investigate, it shows only the first pair.
 func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {
@@ -163,16 +168,23 @@ func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {
 // openFirewallsRemedy returns the remedy that opens each destination node's firewall for the nodes whose traffic it
 // blocks. Destinations that need the same commands share one step.
 func (d *networkDiagnosis) openFirewallsRemedy(edges []trafficEdge) checks.Remedy {
-	blockedOn := make([]trafficSet, len(d.nodes))
+	edgesTo := make([][]trafficEdge, len(d.nodes))
 	for _, edge := range edges {
-		blockedOn[edge.to] |= edge.traffic
+		edgesTo[edge.to] = append(edgesTo[edge.to], edge)
 	}
-	sources := xslices.Map(sourceNodes(edges), func(node int) netip.Addr { return d.nodes[node].Address })
+	allSenders := sourceNodes(edges)
 
 	var distinct []checks.Remedy
 	nodesByText := map[string][]string{}
 	for _, node := range destinationNodes(edges) {
-		remedy := d.openFirewallRemedy(d.nodes[node], sources, blockedOn[node])
+		// A node that blocks all other senders gets a rule for itself too, so that such nodes can share their commands.
+		senders := sourceNodes(edgesTo[node])
+		if len(senders) == len(allSenders)-1 && slices.Contains(allSenders, node) {
+			senders = allSenders
+		}
+
+		sources := xslices.Map(senders, func(sender int) netip.Addr { return d.nodes[sender].Address })
+		remedy := d.openFirewallRemedy(d.nodes[node], sources, combinedTraffic(edgesTo[node]))
 		text := remedy.String()
 		if nodesByText[text] == nil {
 			distinct = append(distinct, remedy)
@@ -194,18 +206,18 @@ func (d *networkDiagnosis) openFirewallsRemedy(edges []trafficEdge) checks.Remed
 // It does not name that node.
 func (d *networkDiagnosis) openFirewallRemedy(node *indexedNode, sources []netip.Addr, blocked trafficSet) checks.Remedy {
 	var remedy checks.Remedy
-	if ports := blocked.portsToOpen(); len(ports) > 0 {
-		remedy = firewall.OpenPorts{
-			Firewall: node.firewall,
-			Address:  node.Address,
-			Sources:  sources,
-			Ports:    ports,
-		}.Remedy()
+	if action := node.openPorts(sources, blocked); len(action.Ports) > 0 {
+		remedy = action.Remedy()
 	}
 	if blocked.overlaps(trafficAnyPingAnswered) {
 		remedy = remedy.Then(allowPingRemedy())
 	}
 	return remedy
+}
+
+// openPorts returns the action that lets the blocked traffic from the sources into the node's ports.
+func (n *indexedNode) openPorts(sources []netip.Addr, blocked trafficSet) firewall.OpenPorts {
+	return firewall.OpenPorts{Firewall: n.firewall, Address: n.Address, Sources: sources, Ports: blocked.portsToOpen()}
 }
 
 // onEachNode returns a remedy that shows the steps once, for all of the nodes.
