@@ -39,12 +39,14 @@ func (d describer) inventorySteps(entry *problemEntry) checks.Remedy {
 
 	return checks.Remedy{
 		{
-			Summary: `Unless you have one, save these lines as the file "` + invocation.InventoryPath + `". The roles are only an example, ` +
-				"so put each name below the groups that you want for it, and keep the empty groups. A video server needs " +
-				"public_ip_address=ADDRESS after its name, and a Chats server in [workStreamServers]. The last line names your webmail.",
-			Run:    entry.exampleInventory,
-			IsText: true,
+			Summary: `Unless you have one, save this example as the file "` + invocation.InventoryPath + `", and fill in your own roles.`,
+			Run:     entry.exampleInventory,
+			IsText:  true,
 		},
-		{Summary: "Then check with the inventory, which gives the commands for each node.", Run: d.inventoryCommand},
+		{
+			Summary: "Put each name below the groups that you want for it, and keep the empty groups. A video server needs " +
+				"public_ip_address=ADDRESS after its name, and a Chats server in [workStreamServers]. Then check again.",
+			Run: d.inventoryCommand,
+		},
 	}
 }

@@ -14,12 +14,14 @@ import (
 )
 
 func TestTheExampleInventoryIsShownOnceWithItsCommand(t *testing.T) {
+	const inventory = "[mtaServers]\na.example.com\n[proxyServers]\na.example.com\n[applicationServers]\nb.example.com"
+
 	var findings []checks.Finding
 	for _, id := range []string{"network.port", "network.ping"} {
 		for _, node := range []string{"a.example.com", "b.example.com"} {
 			finding := (&checks.Check{ID: id}).Fail(checks.Inferred(node), node, "a firewall blocks %s", id).
 				WithRemedy(checks.Fixf("Open the firewall on %s.", node))
-			finding.Marks.SetExampleInventory("[mtaServers]\na.example.com\n[proxyServers]\na.example.com\n[applicationServers]\nb.example.com")
+			finding.Marks.SetExampleInventory(inventory)
 			findings = append(findings, finding)
 		}
 	}

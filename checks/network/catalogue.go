@@ -137,6 +137,8 @@ var firewallCheck = &checks.Check{
 		"Native nftables rules that drop incoming packets by default are named beside the verdict as not checked. Look for " +
 			"the ports in the output of \"nft list ruleset\". The timer's service may not read these rules, so only a run " +
 			"as root by hand names them.",
+		"With a list of names, a node may close the ports that the firewall of another node opens. Only an inventory shows " +
+			"whether that is the right node.",
 		limits.FirewallRules,
 		"The check is skipped if the firewall is unreadable, or if a rule that is not evaluated might open a port.",
 		"One of the ports 587 and 465 is enough, and so is one of 993 and 143. The ports of POP3, HTTP and XMPP need " +

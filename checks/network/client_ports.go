@@ -66,6 +66,8 @@ type clientPortsData struct {
 
 	// moved holds the ports that LDAP has moved. The judge sets it.
 	moved movedports.Table
+	// openElsewhere is the result of [findOpenedServices]. The judge sets it.
+	openElsewhere []string
 }
 
 // clientPortsTargets returns this node, if it serves clients.
@@ -100,12 +102,38 @@ func observeClientPorts(ctx context.Context, host checks.Host, target checks.Tar
 	return data, err
 }
 
+// findOpenedServices returns the names of the services that the firewall of a listed node with unknown roles opens. That node
+// is presumably meant to offer them, so the others are right to keep them closed.
+func findOpenedServices(scope checks.Scope, observations checks.Observations) []string {
+	nodes := nodeAddresses(scope)
+
+	var names []string
+	for result := range clientPortsProbe.Results(observations) {
+		data, _ := result.Data()
+		if !soleserver.IsOneOfListed(scope, result.Vantage) || !data.Firewall.HasRules() {
+			continue
+		}
+
+		data.Listening = allClientPorts()
+		for _, service := range clientServices {
+			if _, access := data.widestAccess(service, nodes); access == firewall.Open {
+				names = xslices.AppendMissing(names, service.name)
+			}
+		}
+	}
+	return names
+}
+
+func nodeAddresses(scope checks.Scope) []netip.Addr {
+	return xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
+}
+
 // judgeClientPorts judges whether the node's own firewall lets any machine outside the platform reach each service.
 // It reads the rules, because a node's connection to itself passes its firewall whatever they say.
-func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedports.Table) checks.Finding {
+func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedports.Table, openElsewhere []string) checks.Finding {
 	target := result.Vantage
 	data, _ := result.Data()
-	data.moved = moved
+	data.moved, data.openElsewhere = moved, openElsewhere
 	isInstalled := scope.Vantage(target).Phase != checks.Preinstall
 
 	// Closed ports do not stop the installation, so rules that cannot be read leave no doubt about being ready for it.
@@ -184,15 +212,19 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 		return asUnread(firewallCheck.Skip(result, target, "%s is enabled, but its active rules are unknown", program))
 	}
 
-	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
+	nodes := nodeAddresses(scope)
 	portsByAccess := map[firewall.Access][]firewall.PortRange{}
 	var closedServices []string
 	var effects []userservice.Effect
-	var restricted []firewall.PortRange
+	var restricted, leftToOthers []firewall.PortRange
 	for _, service := range clientServicesOf(scope, target) {
 		port, access := data.widestAccess(service, nodes)
 		if access == firewall.Closed && data.hasChoiceFor(service, nodes) {
 			restricted = append(restricted, port)
+			continue
+		}
+		if access == firewall.Closed && slices.Contains(data.openElsewhere, service.name) {
+			leftToOthers = append(leftToOthers, port)
 			continue
 		}
 
@@ -219,6 +251,10 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
 			Shows(effects...)
 		if soleserver.IsOneOfListed(scope, target) {
+			// For several nodes, the commands would be addressed to all of them.
+			if !soleserver.CanStateRoles(scope) {
+				finding.Remedy = nameRolesRemedy
+			}
 			finding.Remedy = checks.Fixf("Open these ports only on the nodes that will be an MTA or a proxy.").Then(finding.Remedy)
 		}
 
@@ -234,6 +270,9 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	case len(restricted) > 0:
 		return firewallCheck.Skip(result, target,
 			"%s has rules that restrict access to %s, and the check assumes that this is intentional", program, formatPortRanges(restricted))
+	case len(leftToOthers) > 0:
+		return firewallCheck.Skip(result, target,
+			"%s blocks %s, which another node opens; this matters only for an MTA or a proxy", program, listPortRanges(leftToOthers))
 	case len(open) == 0:
 		return firewallCheck.Skip(result, target, "no service listens on a client port")
 	}

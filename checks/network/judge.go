@@ -54,9 +54,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 		tally.Add(finding)
 	}
+	openedServices := findOpenedServices(scope, observations)
 	for result := range clientPortsProbe.Results(observations) {
 		moved, _ := index.nodeNamedIgnoringCase(result.Vantage).movedPorts.Data()
-		tally.Add(judgeClientPorts(scope, result, moved))
+		tally.Add(judgeClientPorts(scope, result, moved, openedServices))
 	}
 
 	findings := tally.Findings()

@@ -67,8 +67,10 @@ func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 		isBlocked portFilter
 		want      string
 	}{
-		"no firewall":           {func(_, _ byte, _ int) bool { return false }, "^skip .*remain to be checked.*names the roles$"},
-		"only the mesh is open": {func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*for LDAP and the Consul server$"},
+		"no firewall": {func(_, _ byte, _ int) bool { return false }, "^skip .*remain to be checked.*names the roles$"},
+		"only the mesh is open": {
+			func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*for LDAP and the Consul server$",
+		},
 		"one port is closed":    {closedEverywhere(7025), "^fail .*for the mailstore$"},
 		"no database connector": {closedEverywhere(5432), "^skip .*; 5432 is closed on every node$"},
 		"MTA on the mailstore":  {closedEverywhere(7025, 7073), "^skip .*; 7025, 7073 are closed on every node$"},
