@@ -163,4 +163,8 @@ func TestWaiverForAFormerMinimumIsNotStale(t *testing.T) {
 
 	memory.Marks.Add(mark.MeetsSmallerMinimum)
 	assert.False(t, warnsOfWaiver(memory))
+
+	corrected := newFinding(checks.Pass, "system.memory")
+	corrected.Marks.Add(mark.WasFalseAlarm)
+	assert.False(t, warnsOfWaiver(corrected))
 }

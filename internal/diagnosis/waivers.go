@@ -49,6 +49,9 @@ var waiverExceptions = map[mark.Trait]exception{
 	mark.FromLatestAttempts:  countsAsSymptom,
 	mark.OfOriginatingFilter: countsAsSymptom,
 
+	// The waiver may have been written for a problem that never existed.
+	mark.WasFalseAlarm: keepsWaiver,
+
 	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
 	mark.MeetsSmallerMinimum: keepsWaiver,
 

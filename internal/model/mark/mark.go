@@ -80,6 +80,8 @@ const (
 	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
+	// WasFalseAlarm marks a pass for which an earlier release may have reported a problem.
+	WasFalseAlarm Trait = "was a false alarm"
 	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
 	FailsEveryRole Trait = "fails every role"
 	// OtherNodeMayServe marks a problem that matters only for a role, which another node of a list of names could take.
