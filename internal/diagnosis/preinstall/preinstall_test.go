@@ -150,6 +150,13 @@ func TestMarkedOmissionsNameTheirNodesInEveryPhase(t *testing.T) {
 		ListOmissions(scope, []checks.Finding{first, second}))
 }
 
+func TestSkippedEssentialWithAMarkedOmissionIsListedOnce(t *testing.T) {
+	skip := newFinding(checks.Skip, checks.RepositoryDownloadID, "rhui.example.com:443", "it needs a plugin")
+	skip.Marks.SetOmission(mark.Omission{Name: "the repository baseos", Reason: "only dnf can test it"})
+
+	assert.Len(t, ListOmissions(newScope(checks.Preinstall), []checks.Finding{skip}), 1)
+}
+
 func marked(status checks.Status, checkID string, trait mark.Trait) checks.Finding {
 	finding := newFinding(status, checkID, server, "it is wrong")
 	finding.Marks.Add(trait)
