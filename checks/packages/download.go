@@ -60,7 +60,8 @@ const (
 	FaultOther       DownloadFault = "other"
 	// FaultLocal means that this machine could not make the attempt, for example because its disk is full.
 	FaultLocal DownloadFault = "local"
-	// FaultUnsupported means that the repository needs a plugin or a download method that is not tested.
+	// FaultUnsupported means that the repository needs a plugin, a download method that is not tested, or a
+	// variable whose value is unknown.
 	FaultUnsupported DownloadFault = "unsupported"
 	// FaultSecretURL means that the download was not attempted, because it would have shown a password to other users.
 	FaultSecretURL DownloadFault = "secret-url"

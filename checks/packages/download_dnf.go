@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/read/dnfconf"
 	"carbonio-check/internal/read/releasesig"
 	"carbonio-check/internal/x/xslices"
 )
@@ -28,6 +29,8 @@ type dnfDownload struct {
 	State      string `json:"state"`
 	Error      string `json:"error"`
 	IsOptional bool   `json:"optional"`
+	// BlankVariable is "address" or "query" if that part of a configured URL has an empty or unknown variable.
+	BlankVariable string `json:"blank"`
 	// Head is the start of the downloaded file.
 	Head           string                `json:"head"`
 	OffersCarbonio bool                  `json:"carbonio"`
@@ -85,7 +88,8 @@ func (m dnfManager) runDownloadScript(ctx context.Context, ids ...string) ([]dnf
 	}
 	seconds := strconv.Itoa(max(1, int(timeLimit.Seconds()*scriptTimeFraction)))
 
-	output, err := httpproxy.RunWithVariables(ctx, m.host, append([]string{python, "-I", "-c", dnfDownloadScript, seconds}, ids...)...)
+	command := []string{python, "-I", "-c", dnfconf.Preamble + dnfDownloadScript, seconds}
+	output, err := httpproxy.RunWithVariables(ctx, m.host, append(command, ids...)...)
 
 	lastByID := map[string]dnfDownload{}
 	for line := range strings.Lines(output) {
@@ -125,7 +129,26 @@ func (d dnfDownload) withoutSecrets() Download {
 		download.setError(d.Error)
 		download.Fault = FaultLocal
 	}
+
+	if d.mayHaveUsedWrongURL(download.Fault) {
+		download.Fault, download.Error = FaultUnsupported, ""
+	}
 	return download
+}
+
+// mayHaveUsedWrongURL reports whether a variable without a value could explain the fault. A plugin or the user's
+// environment may give dnf itself that value.
+//
+// The queries of EPEL and Rocky Linux have such variables on healthy nodes. A query can explain only the server's
+// refusal, so a blocked connection to those servers remains a fault.
+func (d dnfDownload) mayHaveUsedWrongURL(fault DownloadFault) bool {
+	switch d.BlankVariable {
+	case "address":
+		return fault != "" && fault != FaultLocal
+	case "query":
+		return (fault == FaultDenied || fault == FaultMissing) && strings.Contains(d.Error, "Status code")
+	}
+	return false
 }
 
 func (d dnfDownload) server() string {

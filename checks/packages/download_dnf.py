@@ -7,9 +7,10 @@
 #
 # Each repository gets a process, because the library blocks all threads. Before each download the process prints the
 # result that holds if it runs out of time, so the last line of a repository counts. download_dnf.go reads the lines.
+#
+# The script runs after dnfconf.Preamble, which imports dnf and defines read_configuration.
 import base64, bz2, errno, gzip, json, logging, lzma, os, re, signal, socket, subprocess, sys, tempfile, threading, time
 import urllib.parse
-import dnf
 
 MAX_MIRRORS = 3
 MAX_INDEX_BYTES = 32 << 20
@@ -17,6 +18,8 @@ MAX_STATUS_LINES = 16
 HEAD_START = 0.5
 CONNECT_TIMEOUT = 8
 DEFAULT_PORTS = {"http": 80, "https": 443}
+
+substitute = dnf.repo.libdnf.conf.ConfigParser.substitute
 
 
 class DownloadError(Exception):
@@ -52,7 +55,7 @@ def list_mirrors(repo, url):
     urls = urls or re.findall(r"(?m)^\s*((?:https?|file)://\S+)", text)
     if not urls:
         raise DownloadError("the list of mirrors is empty")
-    return [dnf.repo.libdnf.conf.ConfigParser.substitute(url, base.conf.substitutions) for url in urls]
+    return [substitute(url, base.conf.substitutions) for url in urls]
 
 
 def offers_carbonio(repo, base_url, repomd):
@@ -114,11 +117,40 @@ def verify(repo, base_url, repomd):
     return signature
 
 
+def configured_urls(repo):
+    return [url for url in [repo.metalink, repo.mirrorlist] + list(repo.baseurl) if url]
+
+
+# A plugin completes the requests to the update servers of a cloud provider (RHUI).
+def is_of_cloud(text):
+    return "rhui" in text.lower()
+
+
+def needs_plugin(url):
+    return is_of_cloud(url) or not re.match(r"(?i)https?://|ftp://|file:|/", url)
+
+
+# Returns where the repository's URLs have a variable that is empty or unknown: "address", "query" or "".
+def find_blank_variable(repo):
+    section = next(name for name in list(repo.cfg.getData()) if substitute(name, base.conf.substitutions) == repo.id)
+    written = [repo.cfg.getValue(section, name) for name in ("baseurl", "mirrorlist", "metalink") if repo.cfg.hasOption(section, name)]
+    # An unknown variable keeps its "$", so an empty one gets that sign too.
+    text = substitute(" ".join(written), {name: value or "$" for name, value in base.conf.substitutions.items()})
+    if "$" in re.sub(r"\?\S*|//\S*@", "", text):
+        return "address"
+    return "query" if re.search(r"\?\S*\$", text) else ""
+
+
 def examine(repo, result):
     urls = list(repo.baseurl)
     mirror_list = repo.metalink or repo.mirrorlist
+    result.update(url=mirror_list or next(iter(urls), ""))
+    if any(map(is_of_cloud, [repo.id] + configured_urls(repo))) or mirror_list and needs_plugin(mirror_list):
+        return result.update(state="unsupported")
+
+    result.update(blank=find_blank_variable(repo))
     if mirror_list:
-        result.update(url=mirror_list, optional=result["optional"] or bool(urls))
+        result.update(optional=result["optional"] or bool(urls))
         report(result)
         try:
             urls += list_mirrors(repo, mirror_list)
@@ -130,8 +162,7 @@ def examine(repo, result):
 
     for number, url in enumerate(urls[:MAX_MIRRORS], 1):
         result.update(url=mirror_list or url, optional=bool(repo.skip_if_unavailable) or number < len(urls))
-        # Plugins provide other schemes, and complete the requests to the update servers of cloud providers (RHUI).
-        if not re.match(r"https?://|ftp://|file:|/", url) or "rhui" in (repo.id + url).lower():
+        if needs_plugin(url):
             return result.update(state="unsupported")
         report(result)
         try:
@@ -208,7 +239,7 @@ def end_if_silent(child, repo):
         return  # A proxy's default port is not that of its scheme.
 
     responded = threading.Event()
-    for url in filter(None, list(repo.baseurl) + [repo.metalink, repo.mirrorlist] + proxies):
+    for url in filter(None, configured_urls(repo) + proxies):
         start_thread(contact, url, responded)
     if not responded.wait(CONNECT_TIMEOUT) and child in children:
         os.kill(child, signal.SIGALRM)
@@ -218,10 +249,7 @@ time_limit, wanted_ids = int(sys.argv[1]), sys.argv[2:]
 logging.disable(logging.CRITICAL)
 try:
     base = dnf.Base()
-    base.conf.read()
-    base.conf.substitutions.update_from_etc(base.conf.installroot)
-    base.conf.substitutions["releasever"] = base.conf.substitutions.get("releasever") or ""
-    base.read_all_repos()
+    read_configuration(base)
 except dnf.exceptions.Error:
     sys.exit(0)
 

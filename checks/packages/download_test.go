@@ -49,6 +49,33 @@ func TestOnlyTheCodeOfAStatusLineIsKept(t *testing.T) {
 	}
 }
 
+func TestFaultThatABlankVariableCouldExplainIsNone(t *testing.T) {
+	const (
+		notFound   = "Status code: 404 for https://a/repodata/repomd.xml"
+		unresolved = "Curl error (6): Could not resolve host"
+		proxyDeny  = "Curl error (56): CONNECT tunnel failed, response 403"
+	)
+
+	for _, test := range []struct {
+		blank, state, message string
+		want                  DownloadFault
+	}{
+		{"", "failed", notFound, FaultMissing},
+		{"address", "done", "", ""},
+		{"address", "failed", notFound, FaultUnsupported},
+		{"address", "failed", unresolved, FaultUnsupported},
+		{"address", "waiting", "", FaultUnsupported},
+		{"address", "crashed", "", FaultLocal},
+		{"query", "failed", notFound, FaultUnsupported},
+		{"query", "failed", unresolved, FaultUnresolved},
+		{"query", "failed", proxyDeny, FaultDenied},
+	} {
+		line := dnfDownload{URL: "https://a/", BlankVariable: test.blank, State: test.state, Error: test.message}
+
+		assert.Equal(t, test.want, line.withoutSecrets().Fault, test)
+	}
+}
+
 func FuzzDuplicates(f *testing.F) {
 	f.Add("a x86_64 1-1\na x86_64 2-1\n")
 	f.Fuzz(func(_ *testing.T, output string) { parseDuplicates(output, []string{"kernel"}) })

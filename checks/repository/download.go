@@ -14,6 +14,8 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -43,7 +45,11 @@ var downloadCheck = &checks.Check{
 		"The rules of apt for weak digests and for a release file's dates and size are applied, but not the rule of " +
 			"Ubuntu 24.04 against short keys. Whether the user _apt can read a key is derived from owners and modes, " +
 			"without access control lists.",
-		"Repositories that need a plugin or another download method, such as RHUI, s3: or ssh:, are skipped.",
+		"Repositories that need a plugin or another download method, such as a cloud's RHUI, s3: or ssh:, are skipped. So " +
+			"is a dnf repository whose download fails while its URL has an empty or unknown variable. If Carbonio needs " +
+			"a skipped repository, the report names it as not checked.",
+		"The plugins of dnf are not loaded. If one changes the URLs or the login of any other repository, that repository " +
+			"can fail here although dnf can use it.",
 		"An apt repository is skipped if its URL has a password and only root can read its file, because the test " +
 			"would show the password in the process list. Credentials in auth.conf are used.",
 	},
@@ -150,7 +156,10 @@ func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
 	var failed []failedServer
 	for _, server := range slices.Sorted(maps.Keys(byServer)) {
 		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(n.severity(a), n.severity(b)) })
-		finding := n.judgeServer(worst, byServer[server])
+		finding := n.withUntestedRepositories(n.judgeServer(worst, byServer[server]), byServer[server])
+		if finding.Status == checks.Pass && slices.ContainsFunc(byServer[server], n.mayHaveFailedFalsely) {
+			finding.Marks.Add(mark.WasFalseAlarm)
+		}
 
 		if finding.Status == checks.Fail || finding.Status == checks.Warn {
 			failed = append(failed, failedServer{Download: worst, index: len(findings)})
@@ -158,6 +167,42 @@ func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
 		findings = append(findings, finding)
 	}
 	return n.groupSharedRejection(n.groupSharedFaults(findings, failed), failed)
+}
+
+// withUntestedRepositories returns a server's finding, marked with those of its repositories that Carbonio needs but
+// that could not be tested. The finding itself may be about another repository on that server.
+func (n nodeDownloads) withUntestedRepositories(finding checks.Finding, all []packages.Download) checks.Finding {
+	var names []string
+	for _, download := range all {
+		if download.Fault == packages.FaultUnsupported && n.isRequired(download) {
+			names = append(names, download.Name)
+		}
+	}
+
+	if names = xslices.SortedUnique(names); len(names) > 0 {
+		finding.Marks.SetOmission(mark.Omission{
+			Name:   english.ByCount(len(names), "the repository ", "the repositories ") + listInSentence(names),
+			Reason: "only " + n.managerName() + " itself can test such URLs",
+		})
+	}
+	return finding
+}
+
+// mayHaveFailedFalsely reports whether release 0.8.0 may have asked dnf for a wrong URL. It lost the minor version in
+// PostgreSQL's, and did not skip all that it could not complete.
+func (n nodeDownloads) mayHaveFailedFalsely(download packages.Download) bool {
+	return !n.usesApt && (download.Fault == packages.FaultUnsupported || entryOfDownload(download).isPostgres())
+}
+
+// entryOfDownload returns as much of an entry as a download shows, which is enough to tell its vendor.
+func entryOfDownload(download packages.Download) repoEntry {
+	return repoEntry{File: download.File, ID: download.Name, URIs: []string{download.Server}}
+}
+
+// isRequired reports whether the repository has Carbonio's packages, or packages that those depend on.
+func (n nodeDownloads) isRequired(download packages.Download) bool {
+	isMirror := download.File != "" && download.File == n.sources.CarbonioMirror
+	return entryOfDownload(download).providesCarbonioOrPostgres() || isMirror || requiredRepoIDPattern.MatchString(download.Name)
 }
 
 // judgeRejectedConfig returns the failure for an apt that does not start. The other checks explain it if a source list is

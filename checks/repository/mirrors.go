@@ -19,9 +19,14 @@ var (
 	// ubuntuArchivePattern matches the hosts, suites and components that only Ubuntu's own archive has.
 	ubuntuArchivePattern = lazyregexp.New(`\bubuntu\.com/|-(updates|security|backports)( |$)| (universe|restricted|multiverse)( |$)`)
 
+	requiredRepoIDPattern = lazyregexp.New(requiredRepoIDRegexp)
+
 	// systemRepoIDPattern matches the IDs of the repositories of RHEL, its rebuilds and EPEL.
-	systemRepoIDPattern = lazyregexp.New(`(?i)baseos|appstream|codeready|powertools|^(crb|extras|epel|rhel-|rhui-|ubi-)`)
+	systemRepoIDPattern = lazyregexp.New(requiredRepoIDRegexp + `|^(extras|rhel-|rhui-|ubi-)`)
 )
+
+// requiredRepoIDRegexp matches the IDs of BaseOS, AppStream, CodeReady and EPEL, which Carbonio's packages depend on.
+const requiredRepoIDRegexp = `(?i)baseos|appstream|codeready|powertools|^(crb|epel)`
 
 // isUnrecognised reports whether the entry provides packages, and is named after neither Carbonio nor PostgreSQL.
 func (e repoEntry) isUnrecognised() bool {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/dnfconf"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -232,7 +233,7 @@ func rejectionsConfirmedByApt(parsed []rejectedSourceList, aptMessages []string)
 	return confirmed
 }
 
-// dnfScriptOutput is the JSON document that [DNFScript] prints.
+// dnfScriptOutput is the JSON document that [dnfconf.ListScript] prints.
 type dnfScriptOutput struct {
 	Repos  []dnfRepo `json:"repos"`
 	Error  string    `json:"error"`
@@ -270,11 +271,12 @@ func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
 	}
 }
 
-// runDNFScript runs DNFScript and returns its output. On RHEL 8, dnf's library is installed only for platform-python.
+// runDNFScript runs [dnfconf.ListScript] and returns its output.
+// On RHEL 8, dnf's library is installed only for platform-python.
 func runDNFScript(ctx context.Context, host checks.Host) (dnfScriptOutput, error) {
-	stdout, err := host.Run(ctx, "/usr/libexec/platform-python", "-I", "-c", DNFScript)
+	stdout, err := host.Run(ctx, "/usr/libexec/platform-python", "-I", "-c", dnfconf.ListScript)
 	if err != nil {
-		stdout, err = host.Run(ctx, "/usr/bin/python3", "-I", "-c", DNFScript)
+		stdout, err = host.Run(ctx, "/usr/bin/python3", "-I", "-c", dnfconf.ListScript)
 	}
 
 	var output dnfScriptOutput
@@ -310,23 +312,3 @@ func (o dnfScriptOutput) carbonioAndPGDGRepos() []dnfRepo {
 	}
 	return repos
 }
-
-// DNFScript is a Python program that prints the repositories as dnf's library understands them. Unlike the dnf command,
-// the library needs no cache and writes no log. See https://dnf.readthedocs.io/en/latest/api_base.html.
-const DNFScript = `import dnf, json, logging
-said = {"logged": []}
-log = logging.Handler(logging.WARNING)
-log.emit = lambda record: said["logged"].append(record.getMessage())
-logging.getLogger("dnf").handlers = [log]
-try:
-    b = dnf.Base()
-    b.conf.read()
-    b.conf.substitutions.update_from_etc(b.conf.installroot)
-    b.conf.substitutions["releasever"] = b.conf.substitutions.get("releasever") or ""
-    b.read_all_repos()
-    said["repos"] = [{"id": r.id, "path": r.repofile,
-        "urls": list(r.baseurl) + [u for u in (r.mirrorlist, r.metalink) if u], "enabled": bool(r.enabled),
-        "checked": bool(r.gpgcheck or r.repo_gpgcheck), "keys": list(r.gpgkey)} for r in b.repos.all()]
-except dnf.exceptions.Error as e:
-    said["error"] = str(e)
-print(json.dumps(said))`
