@@ -50,6 +50,8 @@ var downloadCheck = &checks.Check{
 			"a skipped repository, the report names it as not checked.",
 		"The plugins of dnf are not loaded. If one changes the URLs or the login of any other repository, that repository " +
 			"can fail here although dnf can use it.",
+		"The fix for a refused Carbonio entry shows the documented one only if the entry has no login, and its server is " +
+			"in a domain such as zextras.com. Any other server may be a mirror.",
 		"An apt repository is skipped if its URL has a password and only root can read its file, because the test " +
 			"would show the password in the process list. Credentials in auth.conf are used.",
 	},
@@ -273,7 +275,7 @@ func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Downl
 	finding := verdict(n, server, "%s cannot download from %s%s because %s", manager, server, throughProxy(worst), describeFault(worst)).
 		WithEvidence("repositories", "%s in %s", listNames(names), worst.File).
 		CausedBy(n.possibleCauses(worst)...).
-		WithRemedy(n.faultRemedy(worst))
+		WithRemedy(n.correctAddressRemedy(worst).Or(n.faultRemedy(worst)))
 	finding.MayBeConsequence = worst.IsOptional
 	if worst.Error != "" {
 		finding = finding.Got("%s", worst.Error)

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"fmt"
 	"strings"
 
 	"carbonio-check/checks"
@@ -73,6 +74,24 @@ func (s packageSystem) carbonioURL(channel string) string {
 		return "https://repo.zextras.io/" + channel + "/ubuntu"
 	}
 	return "https://repo.zextras.io/" + channel + "/rhel" + s.osRelease
+}
+
+// documentedEntry returns the lines of the manual's entry for a channel, in the format of the given file.
+func (s packageSystem) documentedEntry(file, channel string) []string {
+	url := s.carbonioURL(channel)
+
+	switch {
+	case !s.usesApt:
+		return []string{
+			"[zextras]", "name=zextras", "baseurl=" + url, "enabled=1", "repo_gpgcheck=1", "gpgcheck=0", "gpgkey=" + zextrasDNFKeyURL,
+		}
+	case isOneLineList(file):
+		return []string{fmt.Sprintf(zextrasAptLineFormat, zextras.keyringPath, url, s.osRelease)}
+	}
+	return []string{
+		"Types: deb", "URIs: " + url, "Suites: " + s.osRelease, "Components: main", "Architectures: amd64",
+		"Signed-By: " + zextras.keyringPath,
+	}
 }
 
 // sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it has a

@@ -86,19 +86,10 @@ func (a addRepository) Automation() checks.Automation {
 // addCarbonioRepository returns the action that adds the manual's entry for Carbonio, with the platform's channel.
 // For dnf, the standard file must be empty or disabled by then.
 func (n nodeSources) addCarbonioRepository() addRepository {
-	url := n.carbonioURL(n.channel.name)
 	if !n.usesApt {
-		return addRepository{path: n.standardPath, lines: []string{
-			"[zextras]",
-			"name=zextras",
-			"baseurl=" + url,
-			"enabled=1",
-			"repo_gpgcheck=1",
-			"gpgcheck=0",
-			"gpgkey=" + zextrasDNFKeyURL,
-		}}
+		return addRepository{path: n.standardPath, lines: n.documentedEntry(n.standardPath, n.channel.name)}
 	}
-	return n.addAptRepository(zextras, n.standardPath, zextrasAptLineFormat, url)
+	return n.addAptRepository(zextras, n.standardPath, zextrasAptLineFormat, n.carbonioURL(n.channel.name))
 }
 
 // addAptRepository returns the action that adds a vendor's entry to a file. The verbs of lineFormat stand for the
