@@ -19,7 +19,8 @@ var requiredToolsCheck = &checks.Check{
 	ID:       "system.tools",
 	Title:    "The programs that Carbonio and Ansible need are installed",
 	Headline: checks.Headline{Problem: "a needed program cannot be run", Repair: "the needed programs run now"},
-	Why: "The installation fails without these programs, because Ansible needs Python 3 and Carbonio's tools need Perl. " +
+	Why: "Ansible needs Python 3, and Carbonio's tools need Perl. Before the installation, missing Perl is only a warning, " +
+		"because Carbonio's packages depend on it and so install it. " +
 		"If Ansible does not log in as root, it also needs the package acl to run tasks as the users zextras and postgres. " +
 		"ansible-core 2.17 and newer do not work with Python 3.6 on RHEL 8. With ansible-core 2.17 to 2.20, installing " +
 		"a newer Python does not solve this problem. See the check control.ansible.",
@@ -181,13 +182,22 @@ func judgeTool(result pernode.Result[[]toolData], tool toolData) checks.Finding 
 			"could not check whether %s is installed because %s", tool.Name, tool.Err)
 
 	case tool.Path == "":
-		return requiredToolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
+		return judgeMissingTool(result, tool.Name).
 			WithRemedy(checks.Fixf("Install %s.", tool.Name).Do(fix.InstallPackage{Name: tool.Name}))
 
 	case tool.Name == "python3":
 		return judgePythonVersion(result, tool)
 	}
 	return requiredToolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
+}
+
+// judgeMissingTool returns a failure, except for Perl before the installation. The manual lists Perl as a requirement, but
+// carbonio-core depends on it.
+func judgeMissingTool(result pernode.Result[[]toolData], name string) checks.Finding {
+	if name == "perl" && result.Node.Phase == checks.Preinstall {
+		return requiredToolsCheck.Warn(result, name, "perl is not installed yet, but Carbonio's packages will install it")
+	}
+	return requiredToolsCheck.Fail(result, name, "%s is not installed", name)
 }
 
 func judgePythonVersion(result pernode.Result[[]toolData], python toolData) checks.Finding {
