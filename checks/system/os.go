@@ -85,20 +85,27 @@ type osData struct {
 	MinimizedErr checks.ProbeError `json:"minimized_unseen,omitzero"`
 	// Unregistered is set if subscription-manager manages the repositories, but the node is not registered with it.
 	Unregistered bool `json:"unregistered,omitempty"`
+	// MirrorHints is recorded only on an unregistered node; see findMirrorHints.
+	MirrorHints []string `json:"mirror_hints,omitempty"`
 	// IsContainerWithoutSystemd is set in a container that has not booted systemd, such as one from "docker run ubuntu".
 	IsContainerWithoutSystemd bool `json:"is_container_without_systemd,omitempty"`
 }
 
-func observeOS(_ context.Context, host checks.Host) (osData, error) {
+func observeOS(ctx context.Context, host checks.Host) (osData, error) {
 	minimized, err := host.Exists("/etc/update-motd.d/60-unminimize")
-	return osData{
+	data := osData{
 		Architecture: host.Machine.Architecture(),
 		Minimized:    minimized,
 		MinimizedErr: checks.ClassifyError(err),
 		Unregistered: isUnregistered(host),
 
 		IsContainerWithoutSystemd: isContainerWithoutSystemd(host),
-	}, nil
+	}
+
+	if data.Unregistered {
+		data.MirrorHints = findMirrorHints(ctx, host)
+	}
+	return data, nil
 }
 
 func isContainerWithoutSystemd(host checks.Host) bool {

@@ -9,11 +9,13 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -33,6 +35,10 @@ var rhelRepositoriesCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
 	},
 	Probes: []checks.AnyProbe{rhelRepositoriesProbe, osProbe},
+	Limits: []string{
+		"A repository is recognized by a word such as \"baseos\" in its ID, and on an unregistered node also in its URL. " +
+			"Such a node is told to register unless it has BaseOS, AppStream, a cloud's RHUI or a repository with Red Hat's key.",
+	},
 }
 
 var rhelRepositoriesProbe = checks.NewLocalProbe("repositories", observeEnabledRepositories)
@@ -67,10 +73,40 @@ func isUnregistered(host checks.Host) bool {
 	return configErr == nil && certificateErr == nil && !hasCertificate && !unmanagedReposPattern.MatchString(config)
 }
 
+// redHatKey is the vendor in the file name of the key that signs RHEL's packages.
+const redHatKey = "redhat-release"
+
+// mirrorPathPattern matches the directory of a required repository in the URL of a mirror or a medium.
+var mirrorPathPattern = lazyregexp.New(`(?i)\b(baseos|appstream|codeready-builder|crb|epel)\b`)
+
+// findMirrorHints returns the words that show what the enabled repositories serve, because the administrator chooses the
+// ID of a mirror or a medium. A word is a match of mirrorPathPattern, or redHatKey. The rest of a URL may be secret.
+func findMirrorHints(ctx context.Context, host checks.Host) []string {
+	// rhelRepositoriesProbe reports the error.
+	repositories, _ := packages.ManagerOf(host).Repositories(ctx)
+
+	var hints []string
+	for _, repository := range repositories {
+		if isRepositoryVariant(repository.Name) {
+			continue
+		}
+
+		if repository.Origin == redHatKey {
+			hints = append(hints, redHatKey)
+		}
+		for _, url := range repository.URLs {
+			hints = append(hints, mirrorPathPattern.FindAllString(strings.ToLower(url), -1)...)
+		}
+	}
+	return xslices.SortedUnique(hints)
+}
+
 // A requiredRepository is a RHEL repository that Carbonio's packages depend on.
 type requiredRepository struct {
 	name   string
 	enable shell.Command
+	// needsSubscription is set if enable works only on a registered node.
+	needsSubscription bool
 	// idKeywords identify the repository by a part of its ID, because the full ID varies. For example, BaseOS is
 	// rhel-9-for-x86_64-baseos-rpms with a subscription and rhel-9-baseos-rhui-rpms in a cloud.
 	idKeywords []string
@@ -109,9 +145,9 @@ func requiredRepositories(os checks.OS, enabled []string) []requiredRepository {
 	}
 
 	// A cloud serves RHEL through Red Hat's Update Infrastructure (RHUI), of which subscription-manager knows nothing.
-	isInCloud := slices.ContainsFunc(enabled, func(id string) bool { return strings.Contains(id, "rhui") })
+	needsSubscription := os.ID == "rhel" && !slices.ContainsFunc(enabled, func(id string) bool { return strings.Contains(id, "rhui") })
 	enable := func(id string) shell.Command {
-		if os.ID == "rhel" && !isInCloud {
+		if needsSubscription {
 			return shell.Commandf("subscription-manager repos --enable %s", id)
 		}
 		return shell.Commandf("dnf config-manager --set-enabled %s", id)
@@ -122,9 +158,14 @@ func requiredRepositories(os checks.OS, enabled []string) []requiredRepository {
 		"dnf config-manager --set-enabled epel", version)
 
 	return []requiredRepository{
-		{name: "BaseOS", enable: enable(baseOS), idKeywords: []string{"baseos"}},
-		{name: "AppStream", enable: enable(appStream), idKeywords: []string{"appstream"}},
-		{name: "CodeReady", enable: enable(codeReady), idKeywords: []string{"codeready-builder", "crb", "powertools"}},
+		{name: "BaseOS", enable: enable(baseOS), needsSubscription: needsSubscription, idKeywords: []string{"baseos"}},
+		{name: "AppStream", enable: enable(appStream), needsSubscription: needsSubscription, idKeywords: []string{"appstream"}},
+		{
+			name:              "CodeReady",
+			enable:            enable(codeReady),
+			needsSubscription: needsSubscription,
+			idKeywords:        []string{"codeready-builder", "crb", "powertools"},
+		},
 		{name: "EPEL", enable: enableEPEL, idKeywords: []string{"epel"}},
 	}
 }
@@ -149,16 +190,17 @@ func idContainsAny(id string, keywords ...string) bool {
 //
 // The remedy is no task of the playbook, because it depends on a subscription or a cloud that the node cannot verify.
 func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) checks.Finding {
-	var missing []string
-	var commands []shell.Command
-	for _, repository := range requiredRepositories(result.Node.OS, result.Data) {
-		if !slices.ContainsFunc(result.Data, repository.matchesID) {
-			missing = append(missing, repository.name)
-			commands = append(commands, repository.enable)
-		}
-	}
+	system := input.osDataOf(result.Vantage)
+	lacksSubscription := system.Unregistered && result.Node.OS.ID == "rhel"
+	served := slices.Concat(result.Data, system.MirrorHints)
 
-	if len(missing) == 0 && input.stopsAtSubscription(result.Node) {
+	missing := xslices.Filter(requiredRepositories(result.Node.OS, result.Data), func(repository requiredRepository) bool {
+		return !slices.ContainsFunc(served, repository.matchesID)
+	})
+
+	// Without an inventory, Carbonio is installed in another way than with the playbook.
+	isPlaybookDue := result.Node.Phase == checks.Preinstall && input.scope.Topology.Inventory != nil
+	if len(missing) == 0 && lacksSubscription && isPlaybookDue {
 		finding := rhelRepositoriesCheck.Warn(result, result.Vantage,
 			"the repositories are enabled, but the node has no subscription, so Carbonio's installer will fail when it "+
 				"runs subscription-manager").
@@ -171,33 +213,77 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 
 	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
 	if len(missing) == 0 || !result.Proof().IsComplete() {
-		return rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
+		pass := rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
+		if len(system.MirrorHints) > 0 {
+			pass.Marks.Add(mark.WasFalseAlarm) // Releases up to 0.8.0 read only the IDs.
+		}
+		return pass
 	}
 
 	report := rhelRepositoriesCheck.Fail
 	if result.Node.Phase == checks.Health && result.Scope.Upgrade.IsZero() {
 		report = rhelRepositoriesCheck.Warn
 	}
-	return report(result, result.Vantage, "the required %s %s not enabled",
-		english.List(missing), english.ByCount(len(missing), "repository is", "repositories are")).
-		Got("%s", multiline.Join(result.Data)).
-		Want("BaseOS, AppStream, CodeReady and EPEL").
-		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
-			"rejected, look up the correct ID in dnf's list of disabled repositories.", english.List(missing)).
-			RunHere("%s", safecmd.Chain(commands...)))
+
+	finding := report(result, result.Vantage, "the required %s %s not enabled",
+		listRepositories(missing), english.ByCount(len(missing), "repository is", "repositories are"))
+	switch {
+	case !lacksSubscription:
+		finding = finding.WithRemedy(enableRemedy(missing))
+	case slices.ContainsFunc(served, servesRHEL):
+		finding = finding.WithRemedy(enableWithoutSubscriptionRemedy(missing))
+	default:
+		finding = report(result, result.Vantage, "the node is not registered with Red Hat, so dnf cannot install RHEL's packages").
+			WithRemedy(checks.Fixf("Register the node with your Red Hat account, or configure a mirror of RHEL's repositories.").
+				RunHere("subscription-manager register").
+				Then(enableRemedy(missing)))
+		// Every fix that installs a package needs this one. Only the hostname precedes it, because Red Hat records that.
+		finding.Marks.SetPrerequisites([]string{checkid.SystemHostname})
+	}
+	return finding.Got("%s", multiline.Join(result.Data)).Want("BaseOS, AppStream, CodeReady and EPEL")
 }
 
-// stopsAtSubscription reports whether the installation playbook will run on the node, and fail to enable Red Hat's
-// repositories. Without an inventory, Carbonio is installed in another way.
-func (input judgeInput) stopsAtSubscription(node checks.Vantage) bool {
-	if node.OS.ID != "rhel" || node.Phase != checks.Preinstall || input.scope.Topology.Inventory == nil {
-		return false
+// servesRHEL reports whether the ID of a repository, or a mirror's hint, shows a source of RHEL's own packages.
+func servesRHEL(id string) bool {
+	return idContainsAny(id, "baseos", "appstream", "rhui", redHatKey) && !isRepositoryVariant(id)
+}
+
+func listRepositories(repositories []requiredRepository) string {
+	return english.List(xslices.Map(repositories, func(repository requiredRepository) string { return repository.name }))
+}
+
+// enableRemedy returns the remedy that enables the repositories, or nil if there are none.
+func enableRemedy(repositories []requiredRepository) checks.Remedy {
+	if len(repositories) == 0 {
+		return nil
 	}
 
+	commands := xslices.Map(repositories, func(repository requiredRepository) shell.Command { return repository.enable })
+	return checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
+		"rejected, look up the correct ID in dnf's list of disabled repositories.", listRepositories(repositories)).
+		RunHere("%s", safecmd.Chain(commands...))
+}
+
+// enableWithoutSubscriptionRemedy is like enableRemedy for a node on which subscription-manager cannot enable anything.
+func enableWithoutSubscriptionRemedy(repositories []requiredRepository) checks.Remedy {
+	ofRedHat := xslices.Filter(repositories, func(repository requiredRepository) bool { return repository.needsSubscription })
+	others := xslices.Filter(repositories, func(repository requiredRepository) bool { return !repository.needsSubscription })
+	if len(ofRedHat) == 0 {
+		return enableRemedy(others)
+	}
+
+	return checks.Fixf("Add %s from a mirror, unless an enabled repository has the same packages. Red Hat's own servers "+
+		"need a subscription, which this node does not have.", listRepositories(ofRedHat)).
+		Then(enableRemedy(others))
+}
+
+// osDataOf returns what osProbe has recorded on a node, or the zero value.
+func (input judgeInput) osDataOf(node string) osData {
 	for result := range osProbe.Results(input.observations) {
-		if data, _ := result.Data(); result.Vantage == node.Node {
-			return data.Unregistered
+		if result.Vantage == node {
+			data, _ := result.Data()
+			return data
 		}
 	}
-	return false
+	return osData{}
 }
