@@ -86,17 +86,34 @@ func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResul
 	if l.isMailstore || required.system.HasUnknownRoles {
 		required.mail = mailRequirement{plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)}
 	}
-	if !required.system.Floor.Applies() {
-		return l.judgeProfile(filesystems, required)
+	floor := required.system.Floor
+	homeBytes := l.largeHomeBytes(filesystems)
+	if floor.Applies() {
+		filesystems = xslices.Filter(filesystems, l.willBeUsed)
 	}
 
-	filesystems = xslices.Filter(filesystems, l.willBeUsed)
 	findings := l.judgeProfile(filesystems, required)
-	if !slices.ContainsFunc(findings[1:], isWarning) {
-		findings[0] = l.withSmallMailDisk(findings[0], filesystems, required)
+	isRootTooSmall := isWarning(findings[0])
+	if floor.Applies() {
+		if !slices.ContainsFunc(findings[1:], isWarning) {
+			findings[0] = l.withSmallMailDisk(findings[0], filesystems, required)
+		}
+		findings[0] = l.withFloors(findings[0], filesystems, required)
+		isRootTooSmall = isRootTooSmall || l.blamesRoot(findings[0], l.findShortages(filesystems, floor))
 	}
-	findings[0] = l.withFloors(findings[0], filesystems, required)
+
+	if isRootTooSmall && homeBytes > 0 {
+		findings[0] = findings[0].WithRemedy(reclaimHomeRemedy(homeBytes).Then(findings[0].Remedy.Or(diskSizeCheck.Remedy)))
+	}
 	return findings
+}
+
+// blamesRoot reports whether the finding on the floors is a problem that a larger root file system would help to solve.
+func (l mountLayout) blamesRoot(finding checks.Finding, shortages []shortage) bool {
+	if len(shortages) > 0 {
+		return slices.ContainsFunc(shortages, func(s shortage) bool { return s.Target.Ask.Device == l.RootMount.Device })
+	}
+	return finding.Status == checks.Fail || isWarning(finding) && l.zextrasDevice() == l.RootMount.Device
 }
 
 func isWarning(finding checks.Finding) bool { return finding.Status == checks.Warn }

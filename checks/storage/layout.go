@@ -27,6 +27,8 @@ type mountLayoutData struct {
 	DataVolumes []mountedVolume `json:"below,omitempty"`
 	// Missing lists the file systems for data directories that are not mounted now, but will be after the next boot.
 	Missing []missingMount `json:"missing,omitempty"`
+	// Home is set if /home is a local file system of its own.
+	Home homeVolume `json:"home,omitzero"`
 	// FstabErr is set if /etc/fstab could not be read, so the list of missing mounts may be incomplete.
 	FstabErr checks.ProbeError `json:"fstab_unseen,omitzero"`
 	// InContainer is set if the node is a container, whose host provides the mounts that the node does not configure.
@@ -112,7 +114,7 @@ func (b nextBootMount) isMountedAfterBoot() bool {
 		isPlainFstabLine && slices.Contains(b.Fstab.unitsThatStartMount(), "local-fs.target")
 }
 
-func observeLayout(_ context.Context, host checks.Host) (mountLayoutData, error) {
+func observeLayout(ctx context.Context, host checks.Host) (mountLayoutData, error) {
 	mounts, err := readMounts(host)
 	if err != nil {
 		return mountLayoutData{}, err
@@ -139,6 +141,7 @@ func observeLayout(_ context.Context, host checks.Host) (mountLayoutData, error)
 		}
 	}
 
+	layout.Home = observeHome(ctx, host, mounts)
 	layout.Missing = config.findMissingMounts()
 	layout.FstabErr = config.fstabErr
 	return layout, nil

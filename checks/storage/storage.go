@@ -80,7 +80,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			usage = xslices.Map(usage, func(finding checks.Finding) checks.Finding { return withEffectsOfFullStore(finding, result) })
 		}
 		for _, finding := range usage {
-			findings = append(findings, withFreeSpace(scope, finding, result, layouts[result.Vantage]))
+			findings = append(findings, withFreeSpace(scope, finding, result, layouts[result.Vantage], ofNode))
 		}
 	}
 
@@ -315,7 +315,8 @@ var diskSizeCheck = &checks.Check{
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
 		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. A single server " +
 		"needs 50 GB for Community Edition, where /opt counts too and 10 % less still passes. For Advanced, it needed 100 GB " +
-		"in 2025. Ubuntu's installer uses half of the disk, at most 100 GiB, and leaves the rest free in the volume group.",
+		"in 2025. Ubuntu's installer uses half of the disk, at most 100 GiB, and leaves the rest free in the volume group. " +
+		"RHEL's installer gives / at most 70 GiB, and /home the rest.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").
 		InspectHere("lsblk"),
@@ -334,6 +335,8 @@ var diskSizeCheck = &checks.Check{
 		limits.Sentence("Until then, a node that is or may be a mailstore also fails below %s GB in all, less 10 %%. It gets a "+
 			"warning if /opt/zextras will have less than %s GB. Disks for /tmp, for the backup and for other directories in "+
 			"/opt do not count.", sizing.MailstoreDiskGB, sizing.MailDiskGB),
+		limits.Sentence("A separate /home does not count. The report names one of %s GB or more if it is at least as large as /, "+
+			"or at least a third as large as a / of less than %s GB.", minLargeHomeGB, maxSmallRootGB),
 		limits.OwnFloors,
 		limits.CommunitySize,
 	},

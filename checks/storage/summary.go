@@ -18,24 +18,32 @@ type freeSpace struct {
 	holdsCarbonio bool
 	holdsOpt      bool
 	isOnMailstore bool
+	// largeHome is the size of a large /home beside this file system, if this is the root.
+	largeHome amount.Size
 }
 
 // withFreeSpace adds the file system's room to its finding of storage.space.
-func withFreeSpace(scope checks.Scope, finding checks.Finding, result filesystemResult, layout mountLayoutData) checks.Finding {
+func withFreeSpace(
+	scope checks.Scope, finding checks.Finding, result filesystemResult, layout mountLayoutData, ofNode []filesystemResult,
+) checks.Finding {
 	usage, _ := result.Data()
 	if finding.Check != freeSpaceCheck || usage.Total == 0 || usage.isUnreadable() {
 		return finding
 	}
 
 	device := layout.zextrasDevice()
-	return summary.With(finding, freeSpace{
+	space := freeSpace{
 		point:         result.Target.Name,
 		free:          amount.Size(usage.Free),
 		total:         amount.Size(usage.Total),
 		holdsCarbonio: device != "" && device == result.Target.Ask.Device,
 		holdsOpt:      layout.OptMount.Device == result.Target.Ask.Device,
 		isOnMailstore: scope.Node(result.Vantage).Has(platform.ComponentMailstore),
-	})
+	}
+	if layout.RootMount.Device == result.Target.Ask.Device {
+		space.largeHome = amount.Size(layout.largeHomeBytes(ofNode))
+	}
+	return summary.With(finding, space)
 }
 
 // summarize returns a line such as "/opt is on /, with 99.9 GB of 107 GB free", and adds the fullest other file system.
@@ -70,5 +78,10 @@ func (s freeSpace) describeOpt() string {
 	case s.holdsOpt:
 		place = "/opt is on " + s.point
 	}
-	return fmt.Sprintf("%s, with %s of %s free", place, s.free, s.total)
+
+	line := fmt.Sprintf("%s, with %s of %s free", place, s.free, s.total)
+	if s.largeHome > 0 {
+		line += fmt.Sprintf("; /home has %s, which Carbonio will not use", s.largeHome)
+	}
+	return line
 }
