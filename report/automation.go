@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
 )
@@ -210,8 +210,7 @@ func (r Report) offerFixFile() *fixOffer {
 
 // needsNewHostname reports whether the entry asks the administrator to correct the machine's name.
 func (e *problemEntry) needsNewHostname() bool {
-	head := e.headline()
-	return fault.WrongHostname.On(head.Vantage).IsShownBy(new(head.declarations()))
+	return e.headline().declarations().Marks.Has(mark.AsksForNewHostname)
 }
 
 // commandsToApply returns the command that writes the file, unless this run does, and the one that runs it.

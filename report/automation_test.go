@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -160,7 +160,8 @@ func TestCommandsAreBrokenToFitTheScreen(t *testing.T) {
 
 func TestAMachineThatMustBeRenamedGetsTheCommandAndNoScript(t *testing.T) {
 	rename := checks.Fixf("Rename it.").RunHere("hostnamectl set-hostname b")
-	findings := []checks.Finding{fault.WrongHostname.On("a").Mark(failureOn("a", "system.hostname", rename))}
+	findings := []checks.Finding{failureOn("a", "system.hostname", rename)}
+	findings[0].Marks.Add(mark.AsksForNewHostname)
 	for _, check := range []string{"hosts.self", "hosts.localhost", "system.locale"} {
 		finding := failureOn("a", check, editRemedy())
 		finding.Message = checks.Textf("%s %s", check, strings.Repeat("is wrong ", 70))

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -41,6 +42,7 @@ func (f nodeHostsFile) deferToNewName(findings []checks.Finding) []checks.Findin
 
 		f.dropCorrection(finding)
 		finding.MayBeConsequence = true
+		finding.Marks.Add(mark.AsksForNewHostname)
 		findings[i] = finding.
 			Want("a line with this machine's address and its correct name").
 			WithRemedy(wrong.Remedy(nil)).

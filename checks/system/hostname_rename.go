@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/read/proxmox"
 	"carbonio-check/platform"
@@ -43,6 +44,7 @@ func reportWrongName(result pernode.Result[hostnameData], wrong hostnames.WrongN
 		Want("a hostname that includes your mail domain").
 		WithRemedy(wrong.Remedy(data.Setter.keepNameRemedy()))
 	finding = fault.WrongHostname.On(node).Mark(finding)
+	finding.Marks.Add(mark.AsksForNewHostname)
 
 	if wrong.Name != data.Kernel {
 		finding = finding.Got("%s from hostname -f", wrong.Name)

@@ -86,6 +86,8 @@ const (
 	FailsEveryRole Trait = "fails every role"
 	// OtherNodeMayServe marks a problem that matters only for a role, which another node of a list of names could take.
 	OtherNodeMayServe Trait = "another node may serve"
+	// AsksForNewHostname marks a problem whose fix leaves it to the administrator to correct the machine's name.
+	AsksForNewHostname Trait = "asks for a new hostname"
 	// WasWarning marks a failure that earlier releases reported as a warning.
 	WasWarning Trait = "was a warning"
 	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.
