@@ -186,11 +186,16 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 	if usesPlaybooks(result.Scope) {
 		verdict = osCheck.Fail
 	}
+
+	remedy := checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install Carbonio manually.")
+	if result.Scope.Scenario() == checks.HA {
+		remedy = checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it.")
+	}
+
 	finding := verdict(result, result.Vantage,
 		"%s is not officially supported, and Carbonio's installer fails at the subscription-manager step", name).
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
-		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install " +
-			"Carbonio manually."))
+		WithRemedy(remedy)
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
