@@ -83,16 +83,18 @@ func foundAndExpectedRows(evidence map[string]string) []detailRow {
 	return rows
 }
 
-// keepLinesWhole returns the rows with a found value that is not wrapped, if the entry is about the lines of a file.
+// keepLinesWhole returns the rows with a found value that is not wrapped, if that is the line of a file. It is one if the
+// check is about lines, or if the fix changes it.
 func (e *problemEntry) keepLinesWhole(rows []detailRow) []detailRow {
 	head := e.headline()
-	editsFile := func(step checks.Step) bool { return step.ByHand().Edits != "" }
-	if !head.checkDefinition().Lines && !slices.ContainsFunc(head.Steps, editsFile) {
-		return rows
-	}
+	for i, row := range rows {
+		if row.label != labelFound {
+			continue
+		}
 
-	for i := range rows {
-		rows[i].isWhole = rows[i].isWhole || rows[i].label == labelFound
+		firstLine, _, _ := strings.Cut(row.text, "\n")
+		isEdited := func(step checks.Step) bool { return hasWordsInOrder(step.ByHand().Edits, firstLine) }
+		rows[i].isWhole = head.checkDefinition().Lines || slices.ContainsFunc(head.Steps, isEdited)
 	}
 	return rows
 }

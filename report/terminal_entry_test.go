@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/report/terminal"
 )
@@ -36,8 +37,11 @@ func TestALongFoundValueStaysInItsColumn(t *testing.T) {
 
 func TestAFoundLineOfAFileIsNotWrapped(t *testing.T) {
 	line := strings.Repeat("word ", 20) + "end"
-	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s", line).WithRemedy(editRemedy())
-	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), line)
+	remedy := checks.Fixf("Remove it.").Do(fix.CommentOutLine{Path: "/etc/table", Line: line})
+	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").WithRemedy(remedy)
+
+	assert.Contains(t, renderEntries(t, newRun("svc1"), finding.Got("%s", line)), "found    "+line)
+	assert.NotContains(t, renderEntries(t, newRun("svc1"), finding.Got("%s is wrong", line)), "found    "+line)
 }
 
 func TestEffectsFollowTheFacts(t *testing.T) {
