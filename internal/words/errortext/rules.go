@@ -66,6 +66,7 @@ var rules = sync.OnceValue(func() []rule {
 		newRule(`(\S+): output larger than (\d+ bytes)`, "$1 printed more than $2"),
 		newRule(`([^:]+ (?:in time|does not respond)): context deadline exceeded`, "$1"),
 		newRule(`ssh: ([^:]+)`, "the SSH connection failed ($1)"),
+		newRule(`Failed to connect to the host via ssh: (\S+)@\S+: (Permission denied \(\S+\))\.`, `the SSH login as $1 failed with "$2"`),
 
 		// Connections
 		newRule(`no response within the timeout|context deadline exceeded|timed out|timeout`, "there was no response in time"),
