@@ -187,7 +187,8 @@ func TestReadyNeedsOneWayOfInstalling(t *testing.T) {
 	}{
 		"Ansible works": {single, []checks.Finding{pgdg}, nil, []FailingMethod{{Manual, []string{"repository.pgdg"}}}},
 		"neither works": {
-			single, []checks.Finding{os, tmp, pgdg},
+			single,
+			[]checks.Finding{os, tmp, pgdg},
 			[]string{"repository.pgdg: it is wrong (an installation with Ansible will fail too; see storage.tmp and system.os)"},
 			[]FailingMethod{{Ansible, []string{"storage.tmp", "system.os"}}},
 		},
@@ -196,8 +197,10 @@ func TestReadyNeedsOneWayOfInstalling(t *testing.T) {
 		"installed":                  {newScope(checks.Health), []checks.Finding{os, pgdg}, nil, nil},
 		"HA with Ansible":            {newHAScope(), []checks.Finding{pgdg}, nil, nil},
 		"HA without Ansible": {
-			newHAScope(), []checks.Finding{tmp, pgdg},
-			[]string{"storage.tmp: it is wrong (HA can be installed only with Ansible)"}, nil,
+			newHAScope(),
+			[]checks.Finding{tmp, pgdg},
+			[]string{"storage.tmp: it is wrong (HA can be installed only with Ansible)"},
+			nil,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
