@@ -74,6 +74,7 @@ func TestAMaskedLineIsChangedWordByWord(t *testing.T) {
 			`in it, replace "[signed-by=/k.gpg]" with "[arch=amd64 signed-by=/k.gpg]", and replace "jammy" with "noble"`,
 		},
 		{`UUID="dead" /opt ext4 [redacted]`, "UUID=0c6d /opt ext4 [redacted]", "in it, replace `UUID=\"dead\"` with \"UUID=0c6d\""},
+		{entry + "\u00a0", entry, "its new form cannot be shown; --verbose has the command that makes the change"},
 		{entry, entry + " …", "its new form cannot be shown; --verbose has the command that makes the change"},
 	} {
 		want := []string{"~ find this line, which is not shown in full:", "  " + test.oldLine, "~ " + test.want}

@@ -20,16 +20,17 @@ func describeMaskedChange(oldLine, newLine string) string {
 		return "put # before it"
 	}
 
-	oldParts, newParts := maskPattern.Split(oldLine, -1), maskPattern.Split(newLine, -1)
-	if len(oldParts) != len(newParts) {
-		return "its new form cannot be shown; --verbose has the command that makes the change"
+	var replacements []string
+	if oldParts, newParts := maskPattern.Split(oldLine, -1), maskPattern.Split(newLine, -1); len(oldParts) == len(newParts) {
+		for i := range oldParts {
+			if from, to := differingWords(oldParts[i], newParts[i]); from != to {
+				replacements = append(replacements, "replace "+quote(from)+" with "+quote(to))
+			}
+		}
 	}
 
-	var replacements []string
-	for i := range oldParts {
-		if from, to := differingWords(oldParts[i], newParts[i]); from != to {
-			replacements = append(replacements, "replace "+quote(from)+" with "+quote(to))
-		}
+	if len(replacements) == 0 {
+		return "its new form cannot be shown; --verbose has the command that makes the change"
 	}
 	return "in it, " + strings.Join(replacements, ", and ")
 }
