@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/screen"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -85,7 +86,6 @@ func reportWithRemedy(check *checks.Check, remedy checks.Remedy) report.Report {
 
 // isWrapped reports whether the page has the words of the line more often than its single rows do.
 func isWrapped(page, line string) bool {
-	joinWords := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	rows := strings.Join(xslices.Map(strings.Split(page, "\n"), joinWords), "\n")
-	return strings.Count(joinWords(page), joinWords(line)) > strings.Count(rows, joinWords(line))
+	rows := strings.Join(xslices.Map(strings.Split(page, "\n"), screen.Unwrap), "\n")
+	return strings.Count(screen.Unwrap(page), screen.Unwrap(line)) > strings.Count(rows, screen.Unwrap(line))
 }
