@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
 // An arpTable holds a node's own MAC addresses, and those that its kernel has learned for the other nodes.
@@ -25,8 +23,7 @@ func arpTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]netip.A
 		return nil, nil
 	}
 
-	addresses := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
-	return []checks.Target[[]netip.Addr]{{Name: scope.Self().Node, Ask: addresses}}, nil
+	return []checks.Target[[]netip.Addr]{{Name: scope.Self().Node, Ask: nodeAddresses(scope)}}, nil
 }
 
 func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[]netip.Addr]) (arpTable, error) {

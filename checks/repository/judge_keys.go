@@ -57,7 +57,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 
 // embedsWrongKey reports whether the entry is for repo.zextras.io but its embedded key is not Zextras' key.
 func (e repoEntry) embedsWrongKey() bool {
-	return e.mentionsAnyKeyword("repo.zextras.io") && !containsZextrasKeyID(unfoldEmbeddedKey(e.options["signed-by"]))
+	return e.mentionsAnyKeyword(carbonioRepositoryHost) && !containsZextrasKeyID(unfoldEmbeddedKey(e.options["signed-by"]))
 }
 
 // judgeEntryWithoutKey returns the finding for an entry that uses no key of its own.
@@ -140,7 +140,7 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 	if key.ReadErr.Code != "" {
 		return signingKeyCheck.Unknown(n, keyPath, "the key file %s could not be read because %s", keyPath, key.ReadErr)
 	}
-	if entry.mentionsAnyKeyword("repo.zextras.io") && !key.HasZextrasID {
+	if entry.mentionsAnyKeyword(carbonioRepositoryHost) && !key.HasZextrasID {
 		return signingKeyCheck.Warn(n, keyPath, "the key file %s does not contain Zextras' documented signing key", keyPath).
 			Want("key %s", zextrasKeyID).
 			WithEvidence("for", "%s", entry).

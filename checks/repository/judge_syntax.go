@@ -70,7 +70,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 			WithRemedy(n.automate(checks.Fixf("Set the architecture of the entry in %s to amd64.", entry.File),
 				rewriteEntry(entry, limitToAMD64))), true
 
-	case entry.mentionsAnyKeyword("repo.zextras.io") && !entry.isForeign() && lacksMain:
+	case entry.mentionsAnyKeyword(carbonioRepositoryHost) && !entry.isForeign() && lacksMain:
 		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
 			"the entry at %s does not include the component \"main\", which contains Carbonio's packages", entry).
