@@ -11,7 +11,6 @@ import (
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/report/terminal"
 )
 
 // collectPremises returns the distinct premises of the findings. Nodes may infer different values for one name, so that
@@ -65,21 +64,6 @@ func describePremise(p premise.Premise) string {
 		return p.Value + " (guessed from " + p.Origin + "; see --domain)"
 	}
 	return p.Value + " (inferred from " + p.Origin + ")"
-}
-
-// drawPremises draws a line for each premise.
-func (p *terminalPage) drawPremises() {
-	const nameWidth = len(premise.PublicAddress) + len("  ")
-
-	for _, fact := range p.run.Premises {
-		// A name is unknown only if the hostname has no domain, which is among the problems.
-		if fact.Value == "" && fact.Name != premise.PublicAddress && p.focusesOnProblems {
-			continue
-		}
-
-		name := string(fact.Name) + strings.Repeat(" ", max(nameWidth-len(fact.Name), 1))
-		p.WriteParagraph(2, 4, terminal.Span{Text: name, Style: terminal.StyleDim, Whole: true}, plainSpan(describePremise(fact)))
-	}
 }
 
 // A verdictLimit is a line beside the verdict.

@@ -3,12 +3,9 @@ package report
 import (
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
-	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -162,117 +159,6 @@ func (p *terminalPage) drawHeading(title string, rest ...terminal.Span) {
 func (p *terminalPage) drawOmittedCount(indent, count int) {
 	p.hasOmissions = true
 	p.WriteLine(indent, dimSpan(english.AndMore(count)))
-}
-
-// drawHeader draws the version of carbonio-check and the facts about the platform.
-func (p *terminalPage) drawHeader(report Report) {
-	title := "carbonio-check " + p.run.Tool
-	if len(p.run.Vantages) == 1 && !p.run.isRemote() {
-		title += "  " + p.run.Vantages[0].Node
-	}
-
-	spans := []terminal.Span{boldSpan(title)}
-	for _, fact := range headerFacts(report) {
-		spans = append(spans, terminal.Span{Text: "  " + fact, Whole: p.TextWidth(fact) < p.Width()/2})
-	}
-	origin := dimSpan("  " + describeTopologyOrigin(p.run))
-	origin.Whole = p.TextWidth(origin.Text) <= p.Width()
-	p.WriteParagraph(0, 2, append(spans, origin)...)
-
-	// During an outage, the premises matter only if a problem rests on them.
-	restsOnPremises := func(result Result) bool { return result.hasPremises && result.IsProblem() }
-	if !p.focusesOnProblems || report.overview().counts.outages == 0 || slices.ContainsFunc(report.Findings, restsOnPremises) {
-		p.drawPremises()
-	}
-}
-
-func (p *terminalPage) drawNotes() {
-	if path := p.run.UnusedConfig; path != "" {
-		p.drawNote("the settings in " + path + " were not used. To use them, pass the file with -c or set " +
-			"CARBONIO_CHECK_CONFIG")
-	}
-
-	notes := p.run.Notes
-	if skips := p.run.SkipNotes; len(skips) > 1 && !p.isVerbose {
-		notes = xslices.Filter(notes, func(note string) bool { return !slices.Contains(skips, note) })
-		p.drawNote(fmt.Sprintf("the configuration skips %d checks or subjects; --verbose shows why", len(skips)))
-	}
-
-	for i, note := range notes {
-		if i == p.limit(maxNamesInList) {
-			p.drawOmittedCount(2, len(notes)-i)
-			return
-		}
-		p.drawNote(note)
-	}
-}
-
-func (p *terminalPage) drawNote(note string) {
-	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
-}
-
-// drawSubjects draws the lines of facts, and a grid of the other subjects, each with its state.
-// A verbose page also names the subjects that do not apply.
-func (p *terminalPage) drawSubjects(overview *overview, lines []factLine) {
-	if slices.ContainsFunc(overview.screenSubjects, (*resultTotals).Applies) {
-		p.WriteNewline()
-	}
-	p.drawFactLines(lines)
-
-	others := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool {
-		return !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name })
-	})
-	if p.focusesOnProblems {
-		p.drawTroubledSubjects(overview, others)
-		return
-	}
-
-	var cells [][]terminal.Span
-	var inapplicable []string
-	for _, subject := range others {
-		if state := subject.ShownState(); state == stateInapplicable {
-			inapplicable = append(inapplicable, subject.Name)
-		} else {
-			cells = append(cells, []terminal.Span{state.symbol(), plainSpan(" " + subject.Name)})
-		}
-	}
-
-	if len(cells) > 0 {
-		p.WriteGrid(2, cells)
-	}
-	if overview.hasAffectedSubject() {
-		p.WriteParagraph(2, 4, dimSpan("("+affectedSymbol+" = affected by another problem)"))
-	}
-	if len(inapplicable) > 0 && p.isVerbose {
-		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))
-	}
-}
-
-// drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
-func (p *terminalPage) drawTroubledSubjects(overview *overview, subjects []*resultTotals) {
-	passed := xslices.Filter(subjects, func(subject *resultTotals) bool { return subject.ShownState() == statePassed })
-	countsPassed := len(passed) > maxNamesInSummary
-
-	var spans []terminal.Span
-	add := func(state subjectState, text string) {
-		symbol := state.symbol()
-		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
-	}
-	for _, subject := range subjects {
-		if state := subject.ShownState(); state != stateInapplicable && (state != statePassed || !countsPassed) {
-			add(state, subject.Name)
-		}
-	}
-
-	if countsPassed {
-		add(statePassed, english.Count(len(passed), "other"))
-	}
-	if overview.hasAffectedSubject() {
-		spans = append(spans, terminal.Span{Text: "  (" + affectedSymbol + " = affected)", Style: terminal.StyleDim, Whole: true})
-	}
-	if len(spans) > 0 {
-		p.WriteParagraph(0, 2, spans...)
-	}
 }
 
 // drawWaived draws the waived problems, each under its waiver.

@@ -1,6 +1,6 @@
 package report
 
-// This file draws what a run has found apart from its problems: the facts, the passes and the members of the clusters.
+// This file draws what a run has found apart from its problems: the passes and the members of the clusters.
 
 import (
 	"cmp"
@@ -15,29 +15,6 @@ import (
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 )
-
-// drawFactLines draws each subject's mark and name, and its facts in a column.
-func (p *terminalPage) drawFactLines(lines []factLine) {
-	nameWidth := 0
-	for _, line := range lines {
-		nameWidth = max(nameWidth, len(line.Subject))
-	}
-
-	for _, line := range lines {
-		spans := []terminal.Span{line.State.symbol(), plainSpan(" " + line.Subject)}
-
-		// A short fact, such as "can lose 1", stays on one row.
-		gap := strings.Repeat(" ", nameWidth-len(line.Subject)+2)
-		for fact := range strings.SplitAfterSeq(line.Facts, ", ") {
-			spans = append(spans, terminal.Span{Text: gap + strings.TrimSpace(fact), Whole: len(fact) < p.Width()/2})
-			gap = " "
-		}
-		if line.Pointer != "" {
-			spans = append(spans, terminal.Span{Text: " " + line.Pointer, Whole: true})
-		}
-		p.WriteParagraph(2, min(len("  x ")+nameWidth+2, p.Width()/4), spans...)
-	}
-}
 
 // isNamed reports whether the user has asked for the check, or for its subject.
 func (p *terminalPage) isNamed(checkID string) bool {
