@@ -30,6 +30,7 @@ type describer struct {
 	run           RunInfo
 	shortNames    map[string]string // maps full node names to short ones; nil if two short names would be equal
 	observedNodes []string          // the platform's nodes that ran probes, sorted
+	allNodes      nodeNameSet
 	// isVerbose lists what is otherwise counted or left out.
 	isVerbose bool
 	// showsFixesByHand replaces guarded commands with what a person would do.
@@ -57,6 +58,7 @@ func newDescriber(report Report) describer {
 		run:           report.Run,
 		shortNames:    english.ShortenNodeNames(report.AllNodeNames()),
 		observedNodes: observed,
+		allNodes:      newNodeNameSet(report.AllNodeNames()),
 		entryNumbers:  overview.numbersByRef,
 		verdictCounts: overview.verdictCounts,
 

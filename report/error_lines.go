@@ -8,23 +8,25 @@ import (
 	"strings"
 )
 
-// errorLinesRow returns the error lines of the headline, or else of the first other result of the incident that has
-// any. The lines of another unit follow its name. It returns false if there are no lines.
+// errorLinesRow returns the row with the entry's own error lines. It returns false if there are none.
 func (e *problemEntry) errorLinesRow() (detailRow, bool) {
-	hasLines := func(result Result) bool { return len(result.errorLines) > 0 }
+	lines := e.ownErrorLines()
+	return detailRow{label: labelLogged, text: strings.Join(lines, "\n"), isVerbatim: true}, len(lines) > 0
+}
 
-	results := e.allResults()
-	i := slices.IndexFunc(results, hasLines)
-	if i < 0 {
-		results = e.consequences
-		if i = slices.IndexFunc(results, hasLines); i < 0 {
-			return detailRow{}, false
+// ownErrorLines returns the error lines of the head's own program. A head that explains a unit may leave them to that unit's
+// failure. What other programs have logged would only show an effect, and is often old.
+func (e *problemEntry) ownErrorLines() []string {
+	head := e.headline()
+	if len(head.errorLines) > 0 {
+		return head.errorLines
+	}
+
+	for _, result := range slices.Concat(e.allResults(), e.consequences) {
+		isOwn := len(result.units) > 0 && slices.Contains(head.units, result.units[0]) && result.nodeName() == head.nodeName()
+		if isOwn && len(result.errorLines) > 0 {
+			return result.errorLines
 		}
 	}
-
-	source, lines := results[i], results[i].errorLines
-	if len(source.units) > 0 && !slices.Contains(e.headline().units, source.units[0]) {
-		lines = append([]string{"by " + source.units[0] + ":"}, lines...)
-	}
-	return detailRow{label: labelLogged, text: strings.Join(lines, "\n"), isVerbatim: true}, true
+	return nil
 }

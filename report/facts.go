@@ -1,71 +1,52 @@
 package report
 
-// This file presents the lines of facts, which the modules write; see [checks.Module.Summarize].
+// This file assembles the line of each subject: what is wrong, and then the facts, which the modules write; see
+// [checks.Module.Summarize].
 
 import (
-	"strconv"
 	"strings"
 
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 )
 
+// factsSeparator stands between a subject's problems and its facts.
+const factsSeparator = "·"
+
 // A factLine is what a run has found about one subject.
 type factLine struct {
 	Subject string
 	State   subjectState
-	Facts   string
-	// Pointer leads to the subject's problems, as in "(see 2)". It is empty if there are none.
-	Pointer string
+	// Problems say why the subject has no tick.
+	Problems []subjectProblem
+	Facts    string
 }
 
-// isOutagesRun reports whether the run asks only whether something is down. Its report shows nothing that is fine.
+// isOutagesRun reports whether the run asks only whether something is down. Its report has no facts.
 func (r Report) isOutagesRun() bool { return outages.IsSelectedBy(r.Run.Asked) }
 
-// factLines returns a line for each subject that applies and has facts.
+// factLines returns a line for each subject that has facts, or no tick.
 func (r Report) factLines() []factLine {
-	overview := r.overview()
-
-	entriesBySubject := map[string][]int{}
-	for result := range xslices.Pointers(r.Findings) {
-		if !result.IsProblem() && !result.isFoldedProblem() {
-			continue
-		}
-		if entry := overview.entryOf(result); entry != nil {
-			for _, subject := range []string{result.Subject(), result.screenSubject} {
-				entriesBySubject[subject] = append(entriesBySubject[subject], entry.number)
-			}
-		}
-	}
+	d := newDescriber(r)
 
 	var lines []factLine
-	for _, subject := range overview.screenSubjects {
-		if facts := r.facts[subject.Name]; facts != "" && subject.Applies() {
-			pointer := overview.pointToEntries(subject, entriesBySubject[subject.Name])
-			lines = append(lines, factLine{Subject: subject.Name, State: subject.ShownState(), Facts: facts, Pointer: pointer})
+	for _, subject := range xslices.Filter(r.overview().screenSubjects, (*resultTotals).Applies) {
+		line := factLine{Subject: subject.Name, State: subject.ShownState(), Facts: r.facts[subject.Name]}
+		if line.State != statePassed {
+			line.Problems = d.describeProblemsOf(r, subject)
+		}
+		if line.State != statePassed || line.Facts != "" {
+			lines = append(lines, line)
 		}
 	}
 	return lines
 }
 
-// pointToEntries returns the pointer of a subject whose own results are in the entries with the given numbers.
-func (o *overview) pointToEntries(subject *resultTotals, numbers []int) string {
-	for _, cause := range subject.Causes {
-		if number := o.numbersByRef[cause.String()]; number > 0 {
-			numbers = append(numbers, number)
-		}
+// Text returns the problems, followed by the facts.
+func (l factLine) Text() string {
+	problems := strings.Join(xslices.Map(l.Problems, func(p subjectProblem) string { return strings.TrimSpace(p.Words + " " + p.Pointer()) }), "; ")
+	if problems == "" || l.Facts == "" {
+		return problems + l.Facts
 	}
-
-	switch state := subject.ShownState(); {
-	case len(numbers) > 0:
-		return "(see " + listWithAnd(xslices.Map(xslices.SortedUnique(numbers), strconv.Itoa), maxDetailedItems) + ")"
-	case state == statePartlyChecked:
-		return "(partly checked)"
-	case state != statePassed:
-		return "(see Waived)"
-	}
-	return ""
+	return problems + " " + factsSeparator + " " + l.Facts
 }
-
-// Text returns the facts, followed by the pointer.
-func (l factLine) Text() string { return strings.TrimSpace(l.Facts + " " + l.Pointer) }

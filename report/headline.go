@@ -7,6 +7,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/spare"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // newsHeadline returns the words for a problem in the subject of a message. Both parts are always valid, even for a
@@ -24,9 +26,8 @@ func (r Result) newsHeadline() checks.Headline {
 	}
 
 	if r.foldedStatus() == checks.Unknown {
-		topic := cmp.Or(r.moduleDefinition().Topic, r.Subject())
 		candidates = append(candidates,
-			checks.Headline{Problem: "cannot check " + topic, Repair: "can check " + topic + " again"},
+			r.unknownHeadline(),
 			checks.Headline{Problem: "a check has no result", Repair: "the check has a result again"})
 	} else {
 		candidates = append(candidates,
@@ -38,4 +39,49 @@ func (r Result) newsHeadline() checks.Headline {
 	return candidates[slices.IndexFunc(candidates, func(candidate checks.Headline) bool {
 		return headline.IsValid(candidate.Problem) && headline.IsValid(candidate.Repair)
 	})]
+}
+
+func (r Result) unknownHeadline() checks.Headline {
+	topic := cmp.Or(r.moduleDefinition().Topic, r.Subject())
+	return checks.Headline{Problem: "cannot check " + topic, Repair: "can check " + topic + " again"}
+}
+
+// A headlineGroup is the headline that some results share, with the nodes that are at fault.
+type headlineGroup struct {
+	problem string
+	nodes   []string
+}
+
+// groupAround returns the group of those of the results that have the lead's headline.
+func (d describer) groupAround(lead Result, results []Result) headlineGroup {
+	group := headlineGroup{problem: lead.newsHeadline().Problem}
+	for result := range xslices.Pointers(results) {
+		if result.Check == lead.Check && result.newsHeadline().Problem == group.problem {
+			group.nodes = append(group.nodes, result.nodesAtFault(d.allNodes)...)
+		}
+	}
+	return group
+}
+
+// mergeAlikeGroups returns one group for each distinct headline, in the order in which they first appear.
+func mergeAlikeGroups(groups []headlineGroup) []headlineGroup {
+	var merged []headlineGroup
+	for _, alike := range groupBy(groups, func(group headlineGroup) string { return group.problem }) {
+		nodes := xslices.Map(alike, func(group headlineGroup) []string { return group.nodes })
+		merged = append(merged, headlineGroup{alike[0].problem, slices.Concat(nodes...)})
+	}
+	return merged
+}
+
+// describeGroup returns a phrase such as "Kafka is stopped". On a platform, the nodes stand before it, as in the subject of an alert.
+func (d describer) describeGroup(group headlineGroup) string {
+	if d.run.Nodes < 2 || len(group.nodes) == 0 {
+		return group.problem
+	}
+
+	nodes := xslices.Map(xslices.SortedUnique(group.nodes), d.ShortName)
+	if len(nodes) > maxNamesInSummary {
+		return english.Count(len(nodes), "node") + ": " + group.problem
+	}
+	return english.List(nodes) + ": " + group.problem
 }

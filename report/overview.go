@@ -4,7 +4,6 @@ package report
 
 import (
 	"hash/maphash"
-	"slices"
 	"sync"
 
 	"carbonio-check/checks"
@@ -170,9 +169,4 @@ func (o *overview) entries() []*problemEntry {
 		entries = append(entries, section.entries...)
 	}
 	return entries
-}
-
-// hasAffectedSubject reports whether any subject has the mark for "affected by another problem".
-func (o *overview) hasAffectedSubject() bool {
-	return slices.ContainsFunc(o.screenSubjects, func(subject *resultTotals) bool { return subject.State() == stateAffected })
 }

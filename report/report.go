@@ -158,6 +158,9 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 		if options.HideErrorLines {
 			result.errorLines = nil
 		}
+		if slices.ContainsFunc(run.NotChecked, func(omission preinstall.Omission) bool { return omission.Check == result.Check }) {
+			result.hasOmission = true
+		}
 		report.Findings[i] = result
 		report.Summary.add(result)
 		for _, measurement := range finding.Measurements {

@@ -96,8 +96,11 @@ type Result struct {
 	screenSubject string
 	// exampleInventory is [mark.Set.ExampleInventory].
 	exampleInventory string
-	// hasOmission is set if the result has left something unchecked that is named beside the verdict.
+	// hasOmission is set if the result's check has left something unchecked that is named beside the verdict.
 	hasOmission bool
+	// hidesProblem holds the trait [mark.HidesProblem], and hiddenHeadline the problem's headline, if it has one.
+	hidesProblem   bool
+	hiddenHeadline string
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
 	sawNothing bool
 	// These hold the traits [mark.EndsProblem], [mark.ShowsNoOutage] and [mark.HidesFailure].
@@ -219,6 +222,10 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	result.screenSubject = finding.Marks.Subject()
 	result.exampleInventory = finding.Marks.ExampleInventory()
 	result.hasOmission = finding.Marks.Omission() != nil || finding.Marks.Has(mark.OtherNodeMayServe)
+	if finding.Marks.Has(mark.HidesProblem) {
+		result.hidesProblem = true
+		result.hiddenHeadline = finding.Marks.Headline().Problem
+	}
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)

@@ -85,7 +85,7 @@ func (t *resultTotals) State() subjectState {
 	return stateInapplicable
 }
 
-// ShownState is like [resultTotals.State], but gives no tick if a result has left something unchecked.
+// ShownState is like [resultTotals.State], but gives no tick if something was left unchecked, or a problem was left out.
 func (t *resultTotals) ShownState() subjectState {
 	if state := t.State(); state != statePassed || !t.hasOmission {
 		return state
@@ -175,9 +175,14 @@ func (t *resultTotals) includes(checkID string) bool {
 	return t.Name == checkID || t.Name == checkid.SubjectOf(checkID)
 }
 
+// owns reports whether the result belongs to the subject, by its check or on the screen.
+func (t *resultTotals) owns(result Result) bool {
+	return result.Subject() == t.Name || result.screenSubject == t.Name
+}
+
 func (t *resultTotals) addResult(result Result, maintenance maintenanceIndex) {
 	t.add(result)
-	t.hasOmission = t.hasOmission || result.hasOmission
+	t.hasOmission = t.hasOmission || result.hasOmission || result.hidesProblem
 	t.hasWaivedFailure = t.hasWaivedFailure || result.Waived != nil && judged.Severity(result.Status) > judged.Severity(checks.Warn)
 	if result.Status == checks.Skip && t.skipReason == "" {
 		t.skipReason = result.Message

@@ -12,7 +12,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/outages"
-	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -90,38 +89,26 @@ func (r Report) hasReachedNoNode() bool {
 	})
 }
 
-// explainCounts is like describeCounts, but also says what has stopped if no line of a service does. If all services work
-// and nothing has stopped, it says what the problems affect, because nothing else on the last screen may explain the verdict.
-func explainCounts(report Report) string {
-	isHarmed := func(service serviceResult) bool {
-		return service.State == userservice.Broken || service.State == userservice.Degraded
-	}
-	if len(report.Services) == 0 || slices.ContainsFunc(report.Services, isHarmed) {
-		return describeCounts(report)
-	}
-	allWork := xslices.All(report.Services, func(service serviceResult) bool { return service.State == userservice.Works })
-
-	var stopped []string
-	var failures []*problemEntry
-	for _, entry := range report.overview().entries() {
-		results := entry.allResults()
-		if i := slices.IndexFunc(results, func(result Result) bool { return result.Stopped }); i >= 0 {
-			stopped = xslices.AppendMissing(stopped, results[i].newsHeadline().Problem)
-		} else if allWork && entry.status == checks.Fail {
-			failures = append(failures, entry)
-		}
-	}
-	if len(stopped) > 0 {
-		return formatCounts(report, nil, stopped)
-	}
-	return formatCounts(report, describeAffected(report, failures), nil)
-}
-
 // describeCounts returns a text such as "8 problems, 10 warnings". The numbers are those of the entries that the report
 // lists. Passes are counted only if nothing failed. If nothing was checked, it returns the reasons instead.
-func describeCounts(report Report) string { return formatCounts(report, nil, nil) }
+func describeCounts(report Report) string {
+	counts := report.overview().counts
 
-func formatCounts(report Report, affected, stopped []string) string {
+	var failures []string
+	if counts.problems > 0 {
+		failures = append(failures, english.Count(counts.problems, "problem"))
+	}
+	if counts.outages > 0 {
+		failures = append(failures, english.Count(counts.outages, "outage"))
+	}
+	return addLesserCounts(report, failures)
+}
+
+// explainCounts is like describeCounts, but for people; see [explainFailures].
+func explainCounts(report Report) string { return addLesserCounts(report, explainFailures(report)) }
+
+// addLesserCounts returns the parts about the failures, followed by the counts of all other results.
+func addLesserCounts(report Report, parts []string) string {
 	if report.Verdict == runner.VerdictNothingChecked {
 		return explainNothingChecked(report.Coverage.Skipped)
 	}
@@ -129,13 +116,6 @@ func formatCounts(report Report, affected, stopped []string) string {
 	overview := report.overview()
 	counts := overview.counts
 
-	var parts []string
-	if counts.problems > 0 {
-		parts = append(parts, countWithHeadlines(counts.problems, "problem", affected))
-	}
-	if counts.outages > 0 {
-		parts = append(parts, countWithHeadlines(counts.outages, "outage", stopped))
-	}
 	if count := len(overview.waivedOutages); count > 0 {
 		parts = append(parts, english.Count(count, "accepted outage"))
 	}
@@ -156,14 +136,6 @@ func formatCounts(report Report, affected, stopped []string) string {
 		parts = append(parts, fmt.Sprintf("%d passed", report.Summary.Pass))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// countWithHeadlines returns a text such as "1 outage (Consul has no leader)".
-func countWithHeadlines(count int, noun string, headlines []string) string {
-	if len(headlines) == 0 {
-		return english.Count(count, noun)
-	}
-	return english.Count(count, noun) + " (" + listWithAnd(headlines, 1) + ")"
 }
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.

@@ -277,17 +277,6 @@ func (p *terminalPage) drawHowToFix(report Report) {
 	}
 }
 
-// ownErrorLines returns the error lines of the entry's head. A head that explains a unit may leave them to that unit's failure.
-func (e *problemEntry) ownErrorLines() []string {
-	head := e.headline()
-	for _, result := range append([]Result{*head}, e.allResults()...) {
-		if len(result.errorLines) > 0 && slices.Equal(result.units, head.units) {
-			return result.errorLines
-		}
-	}
-	return nil
-}
-
 // drawFirstFix draws the error that the entry's program has logged, and the fix. It draws either all commands or none,
 // because running half of them may do harm.
 func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {

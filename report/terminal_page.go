@@ -115,7 +115,7 @@ func (p *terminalPage) drawDetails(report Report) {
 	}
 	p.drawNotes()
 	if report.options.ShowsOnlyProblems || report.isOutagesRun() {
-		p.drawSubjects(report.overview(), nil)
+		p.drawSubjects(report.overview(), withoutFacts(report.factLines()))
 	} else {
 		p.drawSubjects(report.overview(), report.factLines())
 		p.drawResults(report)

@@ -11,7 +11,10 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// drawSubjects draws the lines of facts, and a grid of the other subjects, each with its state.
+// maxRowsWithFacts is the most rows that a subject's problems and facts may take together.
+const maxRowsWithFacts = 2
+
+// drawSubjects draws the lines, and then the other subjects, which have all passed.
 // A verbose page also names the subjects that do not apply.
 func (p *terminalPage) drawSubjects(overview *overview, lines []factLine) {
 	if slices.ContainsFunc(overview.screenSubjects, (*resultTotals).Applies) {
@@ -19,81 +22,90 @@ func (p *terminalPage) drawSubjects(overview *overview, lines []factLine) {
 	}
 	p.drawFactLines(lines)
 
-	others := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool {
-		return !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name })
-	})
-	if p.focusesOnProblems {
-		p.drawTroubledSubjects(overview, others)
-		return
-	}
-
-	var cells [][]terminal.Span
+	var passed [][]terminal.Span
 	var inapplicable []string
-	for _, subject := range others {
-		if state := subject.ShownState(); state == stateInapplicable {
+	for _, subject := range overview.screenSubjects {
+		switch {
+		case !subject.Applies():
 			inapplicable = append(inapplicable, subject.Name)
-		} else {
-			cells = append(cells, []terminal.Span{state.symbol(), plainSpan(" " + subject.Name)})
+		case !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name }):
+			passed = append(passed, []terminal.Span{statePassed.symbol(), plainSpan(" " + subject.Name)})
 		}
 	}
 
-	if len(cells) > 0 {
-		p.WriteGrid(2, cells)
-	}
-	if overview.hasAffectedSubject() {
-		p.WriteParagraph(2, 4, dimSpan("("+affectedSymbol+" = affected by another problem)"))
+	switch {
+	case p.focusesOnProblems && len(passed) > maxNamesInSummary:
+		p.WriteParagraph(2, 4, statePassed.symbol(), plainSpan(" "+english.Count(len(passed), "other")))
+	case len(passed) > 0:
+		p.WriteGrid(2, passed)
 	}
 	if len(inapplicable) > 0 && p.isVerbose {
 		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))
 	}
 }
 
-// drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
-func (p *terminalPage) drawTroubledSubjects(overview *overview, subjects []*resultTotals) {
-	passed := xslices.Filter(subjects, func(subject *resultTotals) bool { return subject.ShownState() == statePassed })
-	countsPassed := len(passed) > maxNamesInSummary
-
-	var spans []terminal.Span
-	add := func(state subjectState, text string) {
-		symbol := state.symbol()
-		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
-	}
-	for _, subject := range subjects {
-		if state := subject.ShownState(); state != stateInapplicable && (state != statePassed || !countsPassed) {
-			add(state, subject.Name)
-		}
-	}
-
-	if countsPassed {
-		add(statePassed, english.Count(len(passed), "other"))
-	}
-	if overview.hasAffectedSubject() {
-		spans = append(spans, terminal.Span{Text: "  (" + affectedSymbol + " = affected)", Style: terminal.StyleDim, Whole: true})
-	}
-	if len(spans) > 0 {
-		p.WriteParagraph(0, 2, spans...)
-	}
+// withoutFacts returns the lines that have problems, with nothing but those.
+func withoutFacts(lines []factLine) []factLine {
+	return xslices.Map(xslices.Filter(lines, func(line factLine) bool { return len(line.Problems) > 0 }), func(line factLine) factLine {
+		line.Facts = ""
+		return line
+	})
 }
 
-// drawFactLines draws each subject's mark and name, and its facts in a column.
+// drawFactLines draws each subject's mark and name, and its problems and facts in a column.
 func (p *terminalPage) drawFactLines(lines []factLine) {
 	nameWidth := 0
 	for _, line := range lines {
 		nameWidth = max(nameWidth, len(line.Subject))
 	}
-
 	for _, line := range lines {
-		spans := []terminal.Span{line.State.symbol(), plainSpan(" " + line.Subject)}
-
-		// A short fact, such as "can lose 1", stays on one row.
-		gap := strings.Repeat(" ", nameWidth-len(line.Subject)+2)
-		for fact := range strings.SplitAfterSeq(line.Facts, ", ") {
-			spans = append(spans, terminal.Span{Text: gap + strings.TrimSpace(fact), Whole: len(fact) < p.Width()/2})
-			gap = " "
-		}
-		if line.Pointer != "" {
-			spans = append(spans, terminal.Span{Text: " " + line.Pointer, Whole: true})
-		}
-		p.WriteParagraph(2, min(len("  x ")+nameWidth+2, p.Width()/4), spans...)
+		p.drawFactLine(line, nameWidth)
 	}
+}
+
+// drawFactLine draws the facts after the problems only if they fit whole on that row or the next, because a part of them could
+// mislead. A user who has asked for the subject always gets them.
+func (p *terminalPage) drawFactLine(line factLine, nameWidth int) {
+	indent := min(len("  x ")+nameWidth+2, p.Width()/4)
+	draw := func(canvas *terminal.Canvas, texts ...[]terminal.Span) {
+		spans := slices.Concat(texts...)
+		spans[0].Text = strings.Repeat(" ", nameWidth-len(line.Subject)+1) + spans[0].Text
+		canvas.WriteParagraph(2, indent, slices.Insert(spans, 0, line.State.symbol(), plainSpan(" "+line.Subject))...)
+	}
+
+	var problems []terminal.Span
+	for i, problem := range line.Problems {
+		if i > 0 {
+			problems[len(problems)-1].Text += ";"
+		}
+		problems = append(problems, p.phraseSpans(terminal.StyleNormal, problem.Words, problem.Pointer())...)
+	}
+	if len(problems) == 0 || line.Facts == "" {
+		draw(p.Canvas, problems, p.phraseSpans(terminal.StyleNormal, strings.SplitAfter(line.Facts, ", ")...))
+		return
+	}
+
+	facts := []terminal.Span{{Text: " " + factsSeparator + " " + line.Facts, Style: terminal.StyleDim, Whole: true}}
+	draft := terminal.NewCanvas(p.term)
+	draw(draft, problems, facts)
+
+	switch {
+	case draft.RowCount(p.Width()) <= maxRowsWithFacts:
+		draw(p.Canvas, problems, facts)
+	case p.isVerbose, slices.Contains(p.typedNames, line.Subject):
+		draw(p.Canvas, problems, p.phraseSpans(terminal.StyleDim, strings.SplitAfter(facts[0].Text, ", ")...))
+	default:
+		draw(p.Canvas, problems)
+	}
+}
+
+// phraseSpans returns a span for each phrase, after a space. A short one, such as "can lose 1", stays on one row.
+func (p *terminalPage) phraseSpans(style terminal.Style, phrases ...string) []terminal.Span {
+	var spans []terminal.Span
+	for _, phrase := range phrases {
+		if phrase != "" {
+			spans = append(spans, terminal.Span{Text: " " + strings.TrimSpace(phrase), Style: style, Whole: len(phrase) < p.Width()/2})
+		}
+	}
+	return spans
 }

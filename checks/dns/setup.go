@@ -209,8 +209,9 @@ func (s mailSetup) parentDomains() []string {
 	return parents
 }
 
-// shortHostnameReason names no setting, because the hostname must be corrected anyway.
-const shortHostnameReason = "the hostname has no domain"
+// shortHostnameReason names no setting, because the hostname must be corrected anyway. It names the command, because
+// /etc/hosts can hide the domain that the kernel's hostname has.
+const shortHostnameReason = "hostname -f returns no domain"
 
 // explainMissingDomain returns the reason why no mail domain can be looked up.
 func (s mailSetup) explainMissingDomain() string {

@@ -275,12 +275,14 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 				"or the node went down during the check",
 			node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
-		suspect := "a firewall"
-		if len(otherNodes) == 1 && d.mayBeMisrouted(edges[0]) {
-			suspect = "a firewall or a wrong route"
+		blame := func(suspect string) checks.Finding {
+			return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
+				"%s is preventing %s from reaching %s%s", suspect, others, node.Name, suffix)
 		}
-		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
-			"%s is preventing %s from reaching %s%s", suspect, others, node.Name, suffix)
+		if len(otherNodes) == 1 && d.mayBeMisrouted(edges[0]) {
+			return blame("a firewall or a wrong route")
+		}
+		return markFirewall(blame("a firewall"))
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 			"%s cannot reach %s%s", node.Name, others, suffix)
@@ -290,6 +292,11 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 	}
 	return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 		"connections between %s and %s fail in both directions%s", node.Name, others, suffix)
+}
+
+// markFirewall returns the finding with the headline for a firewall between nodes.
+func markFirewall(finding checks.Finding) checks.Finding {
+	return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 }
 
 // mayBeMisrouted reports whether nothing gets through, and no firewall has said that it is the cause.

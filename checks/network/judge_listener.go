@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -87,7 +86,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
-		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
+		return markFirewall(finding)
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
 		finding := portCheck.Fail(p.basis, p.target,
@@ -95,7 +94,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())
-		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
+		return markFirewall(finding)
 
 	case !p.ReachedHost():
 		return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))

@@ -10,7 +10,6 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
-	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
@@ -218,7 +217,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
 		finding.Marks.Add(mark.GotNoResponse)
-		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
+		return markFirewall(finding)
 
 	case p.State == peer.Rejected && p.hasNoRoute():
 		return portCheck.Fail(p.basis, p.target,
@@ -233,7 +232,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"connections to %s (%s) are rejected by a firewall on %s", p.target, purpose, rejecter).
 			Got("%s", p.Words))
-		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
+		return markFirewall(finding)
 
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:

@@ -42,12 +42,13 @@ func (p probedPort) judgeRefused() checks.Finding {
 		return p.judgeRefusedExporter()
 	}
 	if client := p.from.acceptedClients()[portAtAddress{p.triedAddress, p.transportPort}]; client != "" {
-		return portCheck.Fail(p.basis, p.target,
+		finding := portCheck.Fail(p.basis, p.target,
 			"a firewall is rejecting connections to %s (%s), although %s can connect to it", p.target, p.spec.Purpose, client).
 			Got("a refused connection").
 			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
+		return markFirewall(finding)
 	}
 
 	units := programs.PortOwnerRefs(p.to.Name, *p.spec)

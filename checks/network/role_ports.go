@@ -14,7 +14,6 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/exampleinventory"
 	"carbonio-check/internal/judge/soleserver"
-	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -184,7 +183,7 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		Got("blocked on every node: %s", english.List(evidence)).
 		WithRemedy(checks.Fixf("In the firewalls, open each component's ports on the node that will have that component, only to the other " +
 			"nodes.").Then(nameRolesRemedy))
-	return headline.Mark(failure, "a firewall blocks other nodes", "nodes reach the port again")
+	return markFirewall(failure)
 }
 
 // skipClosedRolePorts returns the finding for ports that all nodes close, which is right for some layouts. It is an omission,

@@ -78,7 +78,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	findings = append(findings, skipUnjudgedHAProxies(scope, findings)...)
 
 	leaveOutageToWritesCheck(scope, findings)
-	instances.addErrorLines(findings)
+	instances.addErrorLines(findings, stateSeenFrom)
 	standbyPort.Verify(observations, findings, clusters)
 	forwarding.Verify(scope, observations, findings, clusters)
 	return findings, clusters

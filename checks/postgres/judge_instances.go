@@ -30,7 +30,7 @@ func findInstances(observations checks.Observations) instancesByNode {
 
 // addErrorLines gives the problems of each server the errors that it has logged. A problem that has no unit yet is that
 // of a Patroni member.
-func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
+func (nodes instancesByNode) addErrorLines(findings []checks.Finding, stateSeenFrom func(vantage string) clusterState) {
 	for i := range findings {
 		finding := &findings[i]
 		node, data := finding.Target, nodes[finding.Target]
@@ -52,8 +52,12 @@ func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
 			finding.ErrorLines = data.ErrorLines.Shown()
 		}
 
-		// The errors before a failed connection only say that the previous one has ended.
-		if i := slices.Index(finding.ErrorLines, data.lastConnectionError()); i > 0 && finding.Check == replicasCheck {
+		// The errors before a failed connection only say that the previous one has ended. Once the replica streams, that
+		// failure is past too.
+		if i := slices.Index(finding.ErrorLines, data.lastConnectionError()); i >= 0 && finding.Check == replicasCheck {
+			if stateSeenFrom(finding.Vantage).isStreaming(node) {
+				i++
+			}
 			finding.ErrorLines = finding.ErrorLines[i:]
 		}
 	}

@@ -101,6 +101,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	// If not all database nodes are known, the leader may be one that was not probed.
 	if !xslices.All(possibleLeaders, c.hasLeftCluster) || !knowsAllDatabaseNodes(c.scope) || c.lacksMemberList() {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
+		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
 

@@ -383,6 +383,11 @@ func (c clusterState) replicationState(member clusterMember) string {
 	return cmp.Or(state, c.listedReplicationState(member))
 }
 
+// isStreaming reports whether the member on the node receives WAL.
+func (c clusterState) isStreaming(node string) bool {
+	return c.hasMemberWith(func(m clusterMember) bool { return m.Node() == node && c.replicationState(m) == stateStreaming })
+}
+
 // hasLostDCS reports whether the member cannot reach the distributed configuration store (DCS), or reads outdated data
 // from it.
 func (c clusterState) hasLostDCS(member clusterMember) bool {

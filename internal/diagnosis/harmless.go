@@ -42,7 +42,7 @@ func (d *diagnosis) skipHarmlessProblems() {
 		}
 
 		if !isCause {
-			*finding = outages.LeaveToFullRun(*finding)
+			*finding = outages.HideProblem(*finding)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (d *diagnosis) skipLesserClusterProblems() {
 
 // skipLesserProblem returns the skip for a problem, with what an alert about the end of an outage must know of it.
 func skipLesserProblem(problem checks.Finding) checks.Finding {
-	skip := outages.LeaveToFullRun(problem)
+	skip := outages.HideProblem(problem)
 	if problem.Status != checks.Unknown {
 		skip.Marks.Add(mark.ShowsNoOutage)
 	}

@@ -47,7 +47,7 @@ func (d *diagnosis) skipLostStandbys() {
 
 	for _, unknown := range unknowns {
 		if slices.ContainsFunc(signs, func(sign *checks.Finding) bool { return namesCause(unknown, sign) }) {
-			*unknown = outages.LeaveToFullRun(*unknown)
+			*unknown = outages.HideProblem(*unknown)
 		}
 	}
 	for _, sign := range signs {

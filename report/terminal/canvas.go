@@ -242,5 +242,5 @@ func (c *Canvas) transliterate(text string) string {
 // symbolToASCIIReplacer replaces the symbols in carbonio-check's own output by ASCII equivalents.
 var symbolToASCIIReplacer = strings.NewReplacer(
 	"±", "+-", "✓", "+", "✗", "x", "–", "-", "—", "-", "…", "...", "×", "x", "→", "->", "≤", "<=", "≥", ">=",
-	"◌", "o", "‘", "'", "’", "'", "“", `"`, "”", `"`,
+	"◌", "o", "·", "|", "‘", "'", "’", "'", "“", `"`, "”", `"`,
 )

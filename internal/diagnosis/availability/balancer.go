@@ -68,7 +68,7 @@ func LeaveNamesToFullRun(scope checks.Scope, findings iter.Seq[*checks.Finding])
 		switch {
 		case !finding.Marks.Has(mark.OfServedNames):
 		case hasBalancerForProxies(scope):
-			*finding = outages.LeaveToFullRun(*finding)
+			*finding = outages.HideProblem(*finding)
 		default:
 			hint := checks.Fixf("If users get another certificate from a reverse proxy or load balancer, set loadbalancer in the " +
 				"configuration instead.")

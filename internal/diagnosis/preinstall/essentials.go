@@ -3,6 +3,7 @@ package preinstall
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
@@ -18,6 +19,8 @@ type essential struct {
 	checkID string
 	// target selects one of the check's findings. If it is empty, all of them count.
 	target string
+	// needsDomain is set if the check is skipped on a node whose name has no domain.
+	needsDomain bool
 }
 
 var essentials = []essential{
@@ -25,8 +28,8 @@ var essentials = []essential{
 	{name: "memory", checkID: checkid.SystemMemory},
 	{name: "disk size", checkID: checkid.StorageSize},
 	{name: "ports in use", checkID: checkid.SystemPorts},
-	{name: "MX", checkID: checkid.DNSMX},
-	{name: "PTR", checkID: checkid.DNSReverse},
+	{name: "MX", checkID: checkid.DNSMX, needsDomain: true},
+	{name: "PTR", checkID: checkid.DNSReverse, needsDomain: true},
 	{name: "port 25", checkID: checks.NetworkOutboundID, target: checks.OutboundSMTPRef().Target()},
 	{name: "repositories", checkID: checks.RepositoryDownloadID},
 }
@@ -57,12 +60,23 @@ func ListOmissions(scope checks.Scope, findings []checks.Finding) []Omission {
 	}
 
 	omissions := listMarkedOmissions(scope, findings)
+	lacksDomain := slices.ContainsFunc(findingsByCheck[checkid.SystemHostname], isFailureOfShortName)
 	for _, e := range essentials {
-		if reason := e.explainOmission(scope, findingsByCheck[e.checkID]); reason != "" {
-			omissions = append(omissions, Omission{Name: e.name, Check: e.checkID, Reason: reason})
+		reason := e.explainOmission(scope, findingsByCheck[e.checkID])
+		if reason == "" {
+			continue
 		}
+
+		if e.needsDomain && lacksDomain {
+			reason = "blocked by " + checkid.SystemHostname
+		}
+		omissions = append(omissions, Omission{Name: e.name, Check: e.checkID, Reason: reason})
 	}
 	return omissions
+}
+
+func isFailureOfShortName(hostname *checks.Finding) bool {
+	return hostname.Status == checks.Fail && !strings.Contains(hostname.Vantage, ".")
 }
 
 // maxNamedNodes limits the nodes that the reason for an omission names.

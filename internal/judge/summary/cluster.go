@@ -36,7 +36,7 @@ func (s Subject) Cluster(terms Cluster) string {
 	if countMembers(main, member.NotSeen) == len(main.Statuses) {
 		return ""
 	}
-	return Join(describeMembers(terms, main), s.describeLeader(terms, main), s.describeLag(terms, main), s.describeTolerance(services, all))
+	return Join(describeMembers(terms, main), s.describeUnready(main), s.describeLeader(terms, main), s.describeLag(terms, main), s.describeTolerance(services, all))
 }
 
 func countMembers(service checks.Cluster, presence member.Presence) int {
@@ -57,6 +57,22 @@ func describeMembers(terms Cluster, service checks.Cluster) string {
 		}
 	}
 	return fmt.Sprintf("%d %s (%s)", total, terms.Members, Join(counts...))
+}
+
+// describeUnready names the members that are up, but can neither vote nor take over. Other counts of a cluster leave them out.
+func (s Subject) describeUnready(service checks.Cluster) string {
+	var names []string
+	for _, status := range service.Statuses {
+		mayBeReady := slices.Contains(service.Able, status.Node) || slices.Contains(service.Unseen, status.Node)
+		if status.Presence == member.Up && !mayBeReady {
+			names = append(names, s.ShortName(status.Node))
+		}
+	}
+
+	if len(names) == 0 {
+		return ""
+	}
+	return List(names) + " not ready"
 }
 
 func (s Subject) describeLeader(terms Cluster, service checks.Cluster) string {
@@ -93,14 +109,16 @@ func (s Subject) describeTolerance(services, all []checks.Cluster) string {
 		return ""
 	}
 
-	text := fmt.Sprintf("can lose %d", spare)
+	var weaker []string
 	for _, part := range services[1:] {
-		name := strings.TrimPrefix(cluster.DisplayName(part.Service), cluster.DisplayName(main.Service)+" ")
-		if _, ofPart := toleranceOf(part, all); max(ofPart, 0) < spare {
-			text += fmt.Sprintf(" (%s: %d)", name, max(ofPart, 0))
+		if _, ofPart := toleranceOf(part, all); ofPart >= 0 && ofPart < spare {
+			weaker = append(weaker, strings.TrimPrefix(cluster.DisplayName(part.Service), cluster.DisplayName(main.Service)+" "))
 		}
 	}
-	return text
+	if len(weaker) > 0 {
+		return fmt.Sprintf("can lose %d, but that may stop %s", spare, List(weaker))
+	}
+	return fmt.Sprintf("can lose %d", spare)
 }
 
 // toleranceOf is like [cluster.FailureTolerance], but allows for the services on which this one rests. PostgreSQL

@@ -18,6 +18,8 @@ const (
 	SawNothing Trait = "saw nothing"
 	// EndsProblem marks a skip that has seen enough to show that an earlier problem of its check is gone.
 	EndsProblem Trait = "ends a problem"
+	// HidesProblem marks a skip that stands for a problem which "outages" leaves to a full run. It has that problem's headline.
+	HidesProblem Trait = "hides a problem"
 	// ShowsNoOutage marks a skip that stands for a lesser problem of a cluster. It ends an earlier outage, and nothing else.
 	ShowsNoOutage Trait = "shows no outage"
 	// HidesFailure marks such a skip if the lesser problem is a failure, such as a member that is down.

@@ -3,6 +3,7 @@
 package outages
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -56,4 +57,18 @@ func LeaveToFullRun(finding checks.Finding) checks.Finding {
 	skip := finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target, LeftOutReason)
 	skip.Marks.Add(mark.SawNothing)
 	return skip.Shows(finding.Effects...)
+}
+
+// HideProblem is like [LeaveToFullRun] for a problem that the run has found. Its subject then gets no tick.
+func HideProblem(problem checks.Finding) checks.Finding {
+	skip := LeaveToFullRun(problem)
+	skip.Marks.Add(mark.HidesProblem)
+
+	// The check's headline states a fault, so it does not apply to an unknown result.
+	headline := problem.Marks.Headline()
+	if problem.Status != checks.Unknown {
+		headline = cmp.Or(headline, problem.Check.Headline)
+	}
+	skip.Marks.SetHeadline(headline)
+	return skip
 }
