@@ -96,6 +96,8 @@ type Result struct {
 	screenSubject string
 	// exampleInventory is [mark.Set.ExampleInventory].
 	exampleInventory string
+	// isOnNoCandidate holds the trait [mark.NoCandidate].
+	isOnNoCandidate bool
 	// hasOmission is set if the result's check has left something unchecked that is named beside the verdict.
 	hasOmission bool
 	// hidesProblem holds the trait [mark.HidesProblem], and hiddenHeadline the problem's headline, if it has one.
@@ -226,6 +228,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		result.hidesProblem = true
 		result.hiddenHeadline = finding.Marks.Headline().Problem
 	}
+	result.isOnNoCandidate = finding.Marks.Has(mark.NoCandidate)
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)

@@ -15,8 +15,12 @@ const maxPageWidth = 120
 // WriteTerminal writes the report for a person at a terminal. It shows the facts, the passes of the named checks, and
 // every problem with its fix. It ends with whether mail and webmail work, what to fix first, and the verdict. A brief
 // terminal gets only the notes and that ending. A verbose one also gets what was skipped, all evidence, long lists in full,
-// and the passes of a single node.
+// and the passes of a single node. A machine that cannot run Carbonio, such as a laptop, gets a short report.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
+	if report.isTrial() && !term.Brief && !term.Verbose {
+		return writeTrial(w, report, term)
+	}
+
 	page := newTerminalPage(report, term)
 	page.offerFixes(report)
 	if term.Brief {
@@ -130,6 +134,10 @@ func (p *terminalPage) drawDetails(report Report) {
 		p.drawAppendices(report)
 	}
 	p.drawHints(report)
+	if report.isTrial() {
+		p.WriteNewline()
+		p.drawDemoCommand(report)
+	}
 	p.WriteNewline()
 }
 

@@ -13,6 +13,9 @@ func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }
 // isRHEL reports whether os is RHEL or a rebuild of RHEL, such as Rocky Linux.
 func isRHEL(os checks.OS) bool { return os.Family() == "rhel" }
 
+// isOtherDistribution reports whether os is known, and is neither Ubuntu nor of the RHEL family.
+func isOtherDistribution(os checks.OS) bool { return os.ID != "" && !isUbuntu(os) && !isRHEL(os) }
+
 // chooseByDistribution returns the argument rhel on the RHEL family, and the argument ubuntu on any other system.
 func chooseByDistribution(os checks.OS, ubuntu, rhel string) string {
 	if isRHEL(os) {

@@ -117,11 +117,22 @@ func isContainerWithoutSystemd(host checks.Host) bool {
 // An image that was exported from a container keeps its markers, but may yet boot systemd.
 func judgeOS(result pernode.Result[osData]) checks.Finding {
 	finding := judgeOSSupport(result)
-	if result.Data.IsContainerWithoutSystemd && !result.Node.IsImage && !isCarbonioInstalled(result.Node) {
-		finding.Notes = append(finding.Notes, result.Vantage+" is a container without systemd, which Carbonio needs. "+
-			`To see a server's report, run "carbonio-check demo --single --broken"`)
+
+	lacksSystemd := result.Data.IsContainerWithoutSystemd && !result.Node.IsImage && !isCarbonioInstalled(result.Node)
+	if lacksSystemd {
+		finding.Notes = append(finding.Notes, result.Vantage+" is a container without systemd, which Carbonio needs")
+	}
+	if (lacksSystemd || isOtherDistribution(result.Node.OS)) && !isMeantForCarbonio(result) {
+		finding.Marks.Add(mark.NoCandidate)
 	}
 	return finding
+}
+
+// isMeantForCarbonio reports whether the machine has traces of Carbonio, or the user has named it in an inventory, in a
+// list of nodes or with --root.
+func isMeantForCarbonio(result pernode.Result[osData]) bool {
+	node := result.Node
+	return isCarbonioInstalled(node) || node.Stage.IsPartial() || node.IsImage || result.Scope.Topology.InventoryOrList() != nil
 }
 
 // judgeOSSupport returns the finding on whether the node's Carbonio release supports its operating system.
@@ -158,20 +169,16 @@ func judgeOSSupport(result pernode.Result[osData]) checks.Finding {
 
 func nameOfOS(os checks.OS) string { return cmp.Or(os.Pretty, strings.TrimSpace(os.ID+" "+os.Version)) }
 
-// unsupportedOSRemedy returns the remedy for a system that is none of the wanted ones. A machine with another
-// distribution and no inventory is probably no candidate at all, such as the laptop on which somebody tries this program.
+// unsupportedOSRemedy returns the remedy for a system that is none of the wanted ones. It does not advise to reinstall
+// what may be somebody's laptop.
 func unsupportedOSRemedy(result pernode.Result[osData], want string) checks.Remedy {
-	if isCarbonioInstalled(result.Node) {
+	switch {
+	case isCarbonioInstalled(result.Node):
 		return checks.Fixf("Move Carbonio to %s. Make a backup first.", want)
+	case isOtherDistribution(result.Node.OS) && result.Scope.Topology.InventoryOrList() == nil:
+		return checks.Fixf("Use a server with one of these systems.")
 	}
-
-	isCandidate := isUbuntu(result.Node.OS) || isRHEL(result.Node.OS) || result.Scope.Topology.InventoryOrList() != nil
-	if isCandidate {
-		return checks.Fixf("Reinstall %s with %s. This erases the machine.", result.Vantage, want)
-	}
-	return checks.Fixf("Use a server with one of these systems. Reinstalling this machine would erase it. To see what " +
-		"carbonio-check reports on such a server, run the demo.").
-		Inspect("carbonio-check demo --single --broken")
+	return checks.Fixf("Reinstall %s with %s. This erases the machine.", result.Vantage, want)
 }
 
 // judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.

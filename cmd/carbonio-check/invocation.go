@@ -5,6 +5,8 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -22,6 +24,9 @@ import (
 // programName is the word with which the user has started the program.
 var programName = "carbonio-check"
 
+// goRunPattern matches the path of a program that "go run" has started, from a temporary directory or from Go's cache.
+var goRunPattern = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
+
 // describeInvocation returns what the command line tells about a run of checks.
 func describeInvocation(cmd *cobra.Command) invocation.Invocation {
 	wordsWithInventory := func(flag *pflag.Flag) []string {
@@ -32,6 +37,7 @@ func describeInvocation(cmd *cobra.Command) invocation.Invocation {
 	}
 
 	return invocation.Invocation{
+		Program:          repeatProgram(),
 		Command:          repeatCommand(cmd, flagWords),
 		InventoryCommand: repeatCommand(cmd, wordsWithInventory),
 		IsUnderSudo:      isUnderSudo(),
@@ -40,26 +46,40 @@ func describeInvocation(cmd *cobra.Command) invocation.Invocation {
 
 // repeatCommand returns a command line that runs the same checks as cmd, with the default output. It ends before "--".
 func repeatCommand(cmd *cobra.Command, wordsOf func(*pflag.Flag) []string) string {
-	words := append([]string{programName}, strings.Fields(cmd.CommandPath())[1:]...)
-	if isUnderSudo() {
-		words = slices.Insert(words, 0, "sudo")
-	}
-
-	words = append(words, namesBeforeDash(cmd)...)
-
+	words := slices.Concat(programWords(), strings.Fields(cmd.CommandPath())[1:], namesBeforeDash(cmd))
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if group := help.GroupOf(flag); group != outputFlagGroup && group != scheduledFlagGroup && flag.Name != "debug" {
 			words = append(words, wordsOf(flag)...)
 		}
 	})
+	return joinForShell(words)
+}
 
-	for i, word := range words {
-		words[i] = terminal.SanitizeLine(word)
-		if !shell.IsPlain(strings.TrimLeft(word, "-")) {
-			words[i] = shell.Quote(words[i]).String()
-		}
+// repeatProgram returns the beginning of a command line that starts the program as the user did.
+func repeatProgram() string { return joinForShell(programWords()) }
+
+// programWords returns the words of [repeatProgram]. The file that "go run" has built may be deleted when the run ends,
+// so such a program is named by its package.
+func programWords() []string {
+	words := []string{programName}
+	if build, ok := debug.ReadBuildInfo(); ok && goRunPattern.MatchString(programName) {
+		words = []string{"go", "run", build.Path}
 	}
-	return strings.Join(words, " ")
+
+	if isUnderSudo() {
+		return slices.Insert(words, 0, "sudo")
+	}
+	return words
+}
+
+// joinForShell returns the words as a command line that is safe to paste.
+func joinForShell(words []string) string {
+	return strings.Join(xslices.Map(words, func(word string) string {
+		if shell.IsPlain(strings.TrimLeft(word, "-")) {
+			return word
+		}
+		return shell.Quote(terminal.SanitizeLine(word)).String()
+	}), " ")
 }
 
 // namesBeforeDash returns the arguments of cmd without the options that a subcommand passes on to Ansible.

@@ -48,6 +48,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 				debug.SetMemoryLimit(judgeMemoryLimit)
 			}
 
+			opts.report.Invocation.Program = repeatProgram()
 			opts.report.Invocation.IsUnderSudo = isUnderSudo()
 			opts.read.Pseudonymise = opts.report.Pseudonymise
 			return judgeFiles(cmd.Context(), newCommandEnv(cmd, suite), opts, paths)

@@ -11,6 +11,8 @@ const InventoryPath = "inventory"
 
 // An Invocation holds the facts about a command line that the observations lack. Any of them may be unknown.
 type Invocation struct {
+	// Program starts this program as the user did, such as "sudo ./carbonio-check", and is safe to paste.
+	Program string
 	// Command runs the same checks again, and is safe to paste. It lacks the options for the output, and those for
 	// Ansible, which may hold secrets.
 	Command string

@@ -96,6 +96,9 @@ const (
 	StopsManualInstallation Trait = "stops a manual installation"
 	// HasRequestedEvidence marks a pass whose evidence the user has asked for with a flag, such as the hops of --trace.
 	HasRequestedEvidence Trait = "has requested evidence"
+	// NoCandidate marks the finding on a machine that cannot run Carbonio and is probably not meant to, such as the laptop
+	// or the container in which somebody tries this program.
+	NoCandidate Trait = "is no candidate"
 	// AboutWaiver marks a warning that is about a waiver, and not about the check under which it is reported.
 	AboutWaiver Trait = "about a waiver"
 )
