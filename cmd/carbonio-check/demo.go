@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +21,9 @@ import (
 // demoProbeTimeout is the default of --timeout in the demo. The demo's servers run in this process,
 // so only a server that is meant to be unresponsive takes this long.
 const demoProbeTimeout = 2 * time.Second
+
+// demoCaveat stands beside the verdict, where nobody who is shown only a part of the report can miss it.
+const demoCaveat = "this is a simulated report; no real server was checked"
 
 // demoOptions are the flags of carbonio-check demo.
 type demoOptions struct {
@@ -83,12 +87,23 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 		}
 	}
 
-	if screen, isLive := env.LiveTerminal(); isLive {
-		fmt.Fprintln(screen, "Starting and checking the simulated nodes. This takes a few seconds.")
+	progress, stopProgress := env.StartProgress()
+	defer stopProgress()
+	if progress != nil {
+		// The label never ends, so that the line also stays while the nodes start, and while their data is judged.
+		progress.Start(0)
+		progress.Began("the simulated nodes")
 	}
-	record, err := demo.Observe(ctx, env.Suite, opts.platform, runner.Options{Timeout: opts.timeout, Tool: env.Version})
+
+	runOptions := runner.Options{Timeout: opts.timeout, Tool: env.Version, Progress: progress}
+	record, err := demo.Observe(ctx, env.Suite, opts.platform, runOptions)
 	if err != nil {
 		return err
 	}
-	return publisher.PublishRecord(record, nil)
+
+	result := reporting.Build(env.Suite, record, nil, opts.report)
+	result.Run.Caveats = slices.Insert(result.Run.Caveats, 0, demoCaveat)
+
+	stopProgress()
+	return publisher.Publish(result, record.Nodes())
 }

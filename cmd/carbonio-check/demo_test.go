@@ -20,6 +20,19 @@ func TestSlowDemos(t *testing.T) {
 	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed\s+Carbonio 26\.6 .*PROBLEMS\n 1\. . [^[]*\[kafka\.brokers\].*^NOT READY`)
 }
 
+func TestDemoSaysOnceThatItIsSimulated(t *testing.T) {
+	for form, status := range map[string]app.ExitStatus{"": 0, "--broken": 1, "--installed": 0, "--installed --broken": 1, "--upgrade": 0} {
+		for format, besideVerdict := range map[string]string{
+			"tty":      `(?m)^(NOT )?(READY|FIT TO).*\n.*simulated`,
+			"markdown": `^\*\*.*\n\n.*simulated`,
+			"html":     `(?s)<header.*simulated.*</header>`,
+		} {
+			output := runDemoCommand(t, "demo --single -o "+format+" "+form, status, besideVerdict)
+			assert.Equal(t, 1, strings.Count(output, "simulated"), "%s as %s", form, format)
+		}
+	}
+}
+
 // Scripts select fixes by the ID of their check, although all fixes for /etc/hosts are planned together.
 func TestSlowPlaybookHasATagForEachCheck(t *testing.T) {
 	playbook := runDemoCommand(t, "demo --broken -o playbook", 1, "tasks:")

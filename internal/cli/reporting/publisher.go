@@ -138,11 +138,6 @@ func (p *Publisher) Close() {
 	}
 }
 
-// PublishRecord judges the record and publishes its report, as [Build] and [Publisher.Publish] do.
-func (p *Publisher) PublishRecord(record runner.MergedRun, configPaths []string) error {
-	return p.Publish(Build(p.env.Suite, record, configPaths, p.opts), record.Nodes())
-}
-
 // Publish writes the report, which was made from the observations of nodes.
 // If the verdict calls for a non-zero exit status, Publish returns that status as an [app.ExitStatus].
 func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
