@@ -32,6 +32,7 @@ var allowedImports = map[string][]string{
 	"fixtures/alone":      append([]string{"report", "runner", "internal/diagnosis/judged"}, forSubjects...),
 	"fixtures/demo":       append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/manual":     {"checks/checkstest", "report"},
+	"fixtures/summaries":  append([]string{"report", "runner", "internal/diagnosis", "fixtures/screen"}, forSubjects...),
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
 	"fleet":               {"ansible", "report/terminal"},
 	"history":             {"platform", "checks", "runner", "report", "internal/model"},

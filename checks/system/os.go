@@ -163,6 +163,7 @@ func judgeOSSupport(result pernode.Result[osData]) checks.Finding {
 	default:
 		finding = osCheck.Fail(result, node, "the node runs %s, but Carbonio %s needs %s", name, rules, want).
 			WithRemedy(unsupportedOSRemedy(result, want))
+		finding = headline.Mark(finding, "the OS is not supported", "the OS is supported")
 	}
 	return summary.With(finding, os).Got("%s", name).Want("%s", want)
 }
