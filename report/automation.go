@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A fixFile is a generated file that applies fixes. Its value is the name of its output format.
@@ -172,6 +173,10 @@ func isOnlyRemark(edit checks.Edit) bool { return edit.Old == "" && edit.New == 
 type fixOffer struct {
 	Sentence string
 	Commands []string
+
+	// Opening is the sentence up to the entries that it refers to, and Numbers are the numbers of those entries.
+	Opening string
+	Numbers []int
 }
 
 // offerFixFile returns the offer for the report's recommended file, or nil if that would fix nothing.
@@ -202,9 +207,12 @@ func (r Report) offerFixFile() *fixOffer {
 	if a.file == playbookFile {
 		purpose = "To apply "
 	}
+	opening := purpose + english.ByCount(len(entries), "the fix for ", "the fixes for ")
 	return &fixOffer{
-		Sentence: purpose + english.ByCount(len(entries), "the fix for ", "the fixes for ") + r.overview().referToEntries(entries) + ":",
+		Sentence: opening + r.overview().referToEntries(entries) + ":",
 		Commands: r.commandsToApply(a.file),
+		Opening:  opening,
+		Numbers:  xslices.Map(entries, func(entry *problemEntry) int { return entry.number }),
 	}
 }
 

@@ -119,8 +119,8 @@ func (d describer) describeRelated(entry *problemEntry, alike []*entryLine, maxN
 		return detailRow{text: d.describeUndecided(alike, maxNames)}
 	}
 
-	text := d.describeLine(line, maxNames) + d.otherCausesSuffix(entry.otherCausesOf(line), maxNames)
-	return detailRow{text: text, check: line.check}
+	causes := entry.otherCausesOf(line)
+	return detailRow{text: d.describeLine(line, maxNames) + d.otherCausesSuffix(causes, maxNames), check: line.check, otherCauses: causes}
 }
 
 // groupByBareReason puts the lines that give the same bare reason into one group, unless the page is verbose.

@@ -19,6 +19,8 @@ type detailRow struct {
 	check       string // the check whose finding the text is, if that is not the entry's headline
 	isVerbatim  bool   // the text is a value or another program's output, and not a sentence of ours
 	isWhole     bool   // the text may be copied, so a terminal does not wrap it
+
+	otherCauses []string // the findings outside the entry that have also caused the row's outage
 }
 
 // These are the labels of an entry. Any other evidence has its own name as its label.
