@@ -25,9 +25,9 @@ var htmlTemplate = sync.OnceValue(func() *template.Template { return browser.Par
 
 var htmlFuncs = template.FuncMap{
 	"anchorID":               func(title string) string { return strings.ToLower(strings.ReplaceAll(title, " ", "-")) },
+	"byCount":                english.ByCount,
 	"countNoun":              english.Count,
 	"explainCounts":          explainCounts,
-	"factLines":              Report.factLines,
 	"describeDuration":       describeDuration,
 	"describeTotals":         describeTotals,
 	"describePremise":        describePremise,
@@ -37,6 +37,7 @@ var htmlFuncs = template.FuncMap{
 	"headerFacts":            headerFacts,
 	"isHTTPS":                func(address string) bool { return strings.HasPrefix(address, "https://") },
 	"join":                   strings.Join,
+	"lines":                  func(text string) []string { return strings.Split(text, "\n") },
 	"listMissingSettings":    listMissingSettings,
 	"listWithAnd":            listWithAnd,
 	"reasonsByFrequency":     skipReasonsByFrequency,
@@ -84,7 +85,8 @@ type htmlPage struct {
 	Trends              []Chart
 	Subjects            []*resultTotals
 	WaivedOutages       []string
-	ServiceLines        []serviceLine
+	ServiceLines        []htmlService
+	Facts               htmlFacts
 	Sections            []htmlSection // the sections that have at least one problem
 	PlatformWideEntries []*htmlEntry  // the problems that cannot be attributed to a particular node
 
@@ -108,19 +110,73 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 		healthByNode:     map[string]*nodeHealth{},
 	}
 	page.automator = report.recommendedAutomator()
+	page.showsFixesByHand = true
+
+	// The page links to the causes that have an entry, so its texts need not name them.
+	page.quotedCauses = map[string]bool{}
+	for cause := range page.entryNumbers {
+		page.quotedCauses[cause] = true
+	}
 
 	overview := report.overview()
 	page.WaivedOutages = page.describeWaivedOutages(overview.waivedOutages)
-	page.ServiceLines = page.describeServices(report)
+	page.ServiceLines = newHTMLServices(report)
+	page.Facts = newHTMLFacts(report)
 	page.Subjects = xslices.Filter(overview.subjects, (*resultTotals).Applies)
 	for _, section := range overview.sections {
 		entries := xslices.Map(section.entries, page.newHTMLEntry)
 		page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 	}
 
-	page.assignEntryIDs()
 	page.assignProblemsToNodes()
 	return page
+}
+
+// An htmlService is the state of a service, with the number of the entry that explains it, or 0.
+type htmlService struct {
+	serviceResult
+	EntryNumber int
+}
+
+func newHTMLServices(report Report) []htmlService {
+	return xslices.Map(report.Services, func(service serviceResult) htmlService {
+		if entry := report.overview().entryOfService(service); entry != nil {
+			return htmlService{service, entry.number}
+		}
+		return htmlService{serviceResult: service}
+	})
+}
+
+// An htmlFacts names each subject that applies, once.
+type htmlFacts struct {
+	Lines        []factLine // those that are not green come first
+	OthersPassed []string   // the green subjects that have no facts
+}
+
+func newHTMLFacts(report Report) htmlFacts {
+	var facts htmlFacts
+
+	lines := report.factLines()
+	for _, subject := range report.overview().screenSubjects {
+		hasLine := slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name })
+		switch state := subject.ShownState(); {
+		case hasLine, !subject.Applies():
+		case state == statePassed:
+			facts.OthersPassed = append(facts.OthersPassed, subject.Name)
+		default:
+			lines = append(lines, factLine{Subject: subject.Name, State: state, Facts: describeTotals(subject)})
+		}
+	}
+
+	for _, state := range subjectStatesWorstFirst {
+		facts.Lines = append(facts.Lines, xslices.Filter(lines, func(line factLine) bool { return line.State == state })...)
+	}
+	return facts
+}
+
+// subjectStatesWorstFirst orders the lines of facts.
+var subjectStatesWorstFirst = []subjectState{
+	stateFailed, stateUnknown, stateWarning, stateAffected, stateWaived, statePartlyChecked, statePassed,
 }
 
 // verdictCSSClass returns the CSS class for a verdict.
@@ -141,6 +197,9 @@ func (p *htmlPage) PlatformName() string {
 	}
 	return strings.TrimPrefix(commonDomainSuffix(p.observedNodes), ".")
 }
+
+// ShortQualifier returns a suffix such as " (only dns)" for the banner, where a long list would bury the counts.
+func (p *htmlPage) ShortQualifier() string { return describePartialRun(p.Report, maxNamesInSummary) }
 
 // WaiverSections returns a section for each waiver, with the problems that it covers.
 func (p *htmlPage) WaiverSections() []htmlSection {

@@ -47,6 +47,9 @@ const (
 	maxBoxesPerTier         = 8  // the limit for one row of the drawing, if the platform is large
 )
 
+// HasDrawing reports whether the page draws the platform and its clusters. For one server, they would add nothing.
+func (p *htmlPage) HasDrawing() bool { return len(p.Platform.Nodes) > 1 }
+
 // IsLargePlatform reports whether the platform has too many nodes to show each one separately.
 func (p *htmlPage) IsLargePlatform() bool { return len(p.Platform.Nodes) > maxNodesDrawnSeparately }
 
@@ -98,7 +101,7 @@ func (p *htmlPage) DrawnTiers() []drawnTier {
 	}
 
 	tiers = slices.DeleteFunc(tiers, func(tier drawnTier) bool { return tier.Boxes == nil })
-	// A drawing with only one row gets no tier title, because a single server belongs to all tiers.
+	// A drawing with only one row gets no tier title, because its nodes may have the components of all tiers.
 	if len(tiers) == 1 {
 		tiers[0].Title = english.Count(len(p.Platform.Nodes), "node")
 	}

@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -19,19 +18,15 @@ const maxFindingsPerEntry = 500
 // An htmlEntry is a problemEntry prepared for the template "entry".
 type htmlEntry struct {
 	Status checks.Status
-	ID     string // the HTML id: the check's ID, plus a number if an earlier entry has the same check
-	Number int    // the problem's number, which is the same in all formats
-	IsOpen bool   // the entry is expanded when the page loads
+	Number int  // the problem's number, which is the same in all formats
+	IsOpen bool // the entry is expanded when the page loads
 
 	Heading       string
 	Check         string   // the check's ID; empty if the entry covers several checks
 	Suffix        string   // names the nodes that saw the problem, and counts the other messages
-	Why           string   // one sentence on why the problem matters
 	BlockedChecks []string // the checks that the problem blocks
-	Risks         []string // what the problem means for the redundancy of clusters
 	Lines         []htmlListItem
-	Evidence      []htmlEvidence // the evidence that all findings of the entry share
-	Related       []htmlEvidence // the error lines, and the other problems of the incident
+	Rows          []htmlEvidence // the shared evidence, the other problems of the incident, their effects, and why it matters
 
 	DetailsLabel string // the label of the collapsed details, which counts their findings and sources
 	Findings     []htmlListItem
@@ -48,30 +43,20 @@ type htmlEntry struct {
 	entry *problemEntry
 }
 
-// An htmlStep is one step of a remedy, in the order of its parts. Any of them may be missing.
-type htmlStep struct {
-	Sentence       string
-	Edits          []fixtext.EditLine
-	Node, Commands string
+// An htmlStep is one block of a remedy: its prose, followed by edits, commands or text.
+type htmlStep struct{ fixtext.Block }
+
+// newHTMLSteps returns the remedies in the terminal's form.
+func (p *htmlPage) newHTMLSteps(remedies []checks.Remedy) []htmlStep {
+	return xslices.Map(p.arrangeFix(remedies), func(block fixtext.Block) htmlStep { return htmlStep{block} })
 }
 
-// newHTMLSteps returns the remedies in the form for a person.
-func newHTMLSteps(remedies []checks.Remedy) []htmlStep {
-	blocks := slices.Concat(xslices.Map(slices.Concat(remedies...), fixtext.BlocksByHand)...)
-
-	return xslices.Map(blocks, func(block fixtext.Block) htmlStep {
-		step := htmlStep{Sentence: block.Prose}
-		if block.Kind == fixtext.Edits {
-			step.Edits = xslices.Map(block.Lines, func(line string) fixtext.EditLine { return fixtext.EditLine(line) })
-			return step
-		}
-
-		if block.HasCommands() && block.Kind != fixtext.Run && block.Kind != fixtext.Inspect {
-			step.Sentence = strings.TrimSpace(block.Prose + " " + string(block.Kind) + ":")
-		}
-		step.Node, step.Commands = strings.Join(block.Nodes, ", "), strings.Join(block.Lines, "\n")
-		return step
-	})
+// Edits returns the step's lines if they show the changes to a file.
+func (s htmlStep) Edits() []fixtext.EditLine {
+	if s.Kind != fixtext.Edits {
+		return nil
+	}
+	return xslices.Map(s.Lines, func(line string) fixtext.EditLine { return fixtext.EditLine(line) })
 }
 
 // An htmlListItem is one item of a list on the page.
@@ -85,15 +70,19 @@ type htmlListItem struct {
 type htmlEvidence struct {
 	Name  string
 	Lines []string
+	// OtherCauses holds the numbers of the other entries that have caused the outage that the lines describe.
+	OtherCauses []int
 }
 
-func newHTMLEvidence(evidence map[string]string) []htmlEvidence {
-	return newHTMLRows(allEvidenceRows(evidence))
-}
-
-func newHTMLRows(rows []detailRow) []htmlEvidence {
+func (p *htmlPage) newHTMLRows(rows []detailRow) []htmlEvidence {
 	return xslices.Map(rows, func(row detailRow) htmlEvidence {
-		return htmlEvidence{Name: row.label, Lines: strings.Split(row.textWithCheck(), "\n")}
+		numbers := xslices.Map(row.otherCauses, func(cause string) int { return p.entryNumbers[cause] })
+
+		return htmlEvidence{
+			Name:        row.label,
+			Lines:       strings.Split(row.textWithCheck(), "\n"),
+			OtherCauses: xslices.Filter(xslices.SortedUnique(numbers), func(number int) bool { return number > 0 }),
+		}
 	})
 }
 
@@ -114,10 +103,8 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 		IsOpen:        entry.status == checks.Fail || p.Summary.Fail == 0,
 		Heading:       strings.TrimSpace(entry.dangerMark() + " " + p.sentence(first, maxPreviewItems)),
 		Check:         first.check,
-		Evidence:      newHTMLEvidence(sharedEvidence),
-		Why:           entry.whyItMatters(),
+		Rows:          p.newHTMLRows(p.rowsOfEntry(entry, sharedEvidence)),
 		BlockedChecks: entry.blockedCheckIDs(),
-		Risks:         p.describeRisks(entry),
 		Sources:       results[0].Sources,
 		entry:         entry,
 	}
@@ -138,26 +125,37 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 		})
 	}
 
-	related := p.relatedRows(entry, maxNamesInList)
-	if row, ok := entry.errorLinesRow(); ok {
-		related = slices.Insert(related, 0, row)
-	}
-	prepared.Related = newHTMLRows(related)
-
-	prepared.addRemedies(p.remediesOfEntry(entry))
+	p.addRemedies(prepared, p.remediesOfEntry(entry))
 	p.addDetails(prepared, entry.allResults(), sharedEvidence)
 	return prepared
 }
 
-func (e *htmlEntry) addRemedies(remedies []checks.Remedy) {
+// rowsOfEntry returns the labelled rows below the entry's heading. Unlike the terminal, the page has room for all evidence.
+func (p *htmlPage) rowsOfEntry(entry *problemEntry, sharedEvidence map[string]string) []detailRow {
+	rows := allEvidenceRows(sharedEvidence)
+	if row, ok := entry.errorLinesRow(); ok {
+		rows = append(rows, row)
+	}
+	rows = append(rows, p.relatedRows(entry, maxNamesInList)...)
+
+	for _, risk := range p.describeRisks(entry) {
+		rows = append(rows, detailRow{label: labelEffect, text: risk})
+	}
+	if why := entry.whyItMatters(); why != "" {
+		rows = append(rows, detailRow{label: labelWhy, text: why})
+	}
+	return rows
+}
+
+func (p *htmlPage) addRemedies(entry *htmlEntry, remedies []checks.Remedy) {
 	if len(remedies) <= maxDetailedItems {
-		e.Remedy = newHTMLSteps(remedies)
+		entry.Remedy = p.newHTMLSteps(remedies)
 		return
 	}
 
-	e.Remedy = newHTMLSteps(remedies[:1])
-	e.FixCount = len(remedies)
-	e.AllFixes = newHTMLSteps(remedies)
+	entry.Remedy = p.newHTMLSteps(remedies[:1])
+	entry.FixCount = len(remedies)
+	entry.AllFixes = p.newHTMLSteps(remedies)
 }
 
 // addDetails fills in the collapsed part of an entry, which lists its findings if there are several.
@@ -200,7 +198,10 @@ func (p *htmlPage) listItemForResult(result Result, sharedEvidence map[string]st
 	evidence := maps.Clone(result.Evidence)
 	maps.DeleteFunc(evidence, func(name, value string) bool { return sharedEvidence[name] == value })
 
-	return htmlListItem{Text: p.describeLine(mergeAcrossNodes([]Result{result})[0], 1), Evidence: newHTMLEvidence(evidence)}
+	return htmlListItem{
+		Text:     p.describeLine(mergeAcrossNodes([]Result{result})[0], 1),
+		Evidence: p.newHTMLRows(allEvidenceRows(evidence)),
+	}
 }
 
 // allEntries returns the entries of all sections, the most urgent first.
@@ -212,28 +213,19 @@ func (p *htmlPage) allEntries() []*htmlEntry {
 	return entries
 }
 
-// UrgentEntries returns the first few entries, which the page lists under "Start here".
-func (p *htmlPage) UrgentEntries() []*htmlEntry {
+// A startList is the list "Start here": the first entries that have the worst status, and the others that have it.
+type startList struct{ Listed, Omitted []*htmlEntry }
+
+// StartList returns the list that stands beside the drawing, or nil if it would only repeat one entry.
+func (p *htmlPage) StartList() *startList {
 	entries := p.allEntries()
-	return entries[:min(len(entries), maxPreviewItems)]
-}
-
-// RemainingEntries returns the entries that come after the urgent ones.
-func (p *htmlPage) RemainingEntries() []*htmlEntry { return p.allEntries()[len(p.UrgentEntries()):] }
-
-// assignEntryIDs gives each problem on the page a unique HTML id.
-func (p *htmlPage) assignEntryIDs() {
-	entries := p.allEntries()
-	entriesPerCheck := map[string]int{}
-
-	for _, entry := range entries {
-		check := entry.entry.lines[0].check
-		entriesPerCheck[check]++
-		entry.ID = check
-		if entriesPerCheck[check] > 1 {
-			entry.ID += fmt.Sprint("-", entriesPerCheck[check])
-		}
+	urgent := xslices.Filter(entries, func(entry *htmlEntry) bool { return entry.Status == entries[0].Status })
+	if len(urgent) < 2 {
+		return nil
 	}
+
+	listed := min(len(urgent), maxPreviewItems)
+	return &startList{Listed: urgent[:listed], Omitted: urgent[listed:]}
 }
 
 // CauseNames returns the names of the findings that caused this problem. They have no entry, because they are waived.

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -114,6 +115,20 @@ func htmlBody(t *testing.T, r Report) string {
 	return regexp.MustCompile(`(?m)^\s*\n`).ReplaceAllString(body, "")
 }
 
+// htmlBetween returns the part of the page from the first opening to the next closing.
+func htmlBetween(t *testing.T, page, opening, closing string) string {
+	t.Helper()
+	_, rest, found := strings.Cut(page, opening)
+	require.True(t, found, "the page has no %s", opening)
+	part, _, _ := strings.Cut(rest, closing)
+	return part
+}
+
+// findAll returns the first group of each match in the text.
+func findAll(pattern, text string) []string {
+	return xslices.Map(regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1), func(match []string) string { return match[1] })
+}
+
 func TestHTMLGolden(t *testing.T) {
 	tests := map[string]Report{
 		"drawn":   clusteredReport(),
@@ -154,7 +169,7 @@ func TestHTMLIsSelfContained(t *testing.T) {
 
 	markup := fixture.report(Options{})
 	markup.Platform = Platform{
-		Nodes:    []Node{{hostile, []string{hostile}}},
+		Nodes:    []Node{{hostile, []string{hostile}}, {Name: fqdn("svc1")}},
 		Clusters: []Cluster{{Service: hostile, Check: hostile, Members: []string{hostile}}},
 	}
 
@@ -212,15 +227,101 @@ func TestHTMLContents(t *testing.T) {
 
 	for name, r := range tests {
 		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithTrends(w, r, []Chart{{}}) }, r)
-		contents, _, _ := strings.Cut(page, "</nav>")
+		contents := htmlBetween(t, page, "<nav>", "</nav>")
 		links := regexp.MustCompile(`<a href="#(.*)">(.*)</a>`).FindAllStringSubmatch(contents, -1)
-		sections := regexp.MustCompile(`<section id="(.*)">\s*<h2>(.*)</h2>`).FindAllStringSubmatch(page, -1)
+		sections := regexp.MustCompile(`(?s)<section id="(.*?)".*?<h2>(.*?)</h2>`).FindAllStringSubmatch(page, -1)
 		require.Len(t, links, len(sections), name)
 
 		for i, s := range sections {
 			assert.Equal(t, s[1:], links[i][1:], name)
 		}
 	}
+}
+
+func TestHTMLLeadsWithTheAnswer(t *testing.T) {
+	r := clusteredReport()
+	r.Run.Notes = []string{"a remark on the run"}
+	r.Coverage.Skipped = map[string]int{notConfiguredPrefix + "s3": 1}
+	page := htmlBody(t, r)
+
+	assert.Equal(t, []string{"platform", "problems", "warnings", "facts"}, findAll(`<section id="([^"]+)">`, page))
+	assert.Equal(t, []string{"nodes", "network", "all-checks", "about"}, findAll(`<section id="([^"]+)" class="folded"><details>`, page))
+
+	unfolded, folded, _ := strings.Cut(page, `class="folded"`)
+	for _, text := range []string{"a remark on the run", "settings: s3", "carbonio-check " + r.Run.Tool} {
+		assert.NotContains(t, unfolded, text)
+		assert.Contains(t, folded, text)
+	}
+}
+
+func TestHTMLBannerCountsManySkippedChecks(t *testing.T) {
+	r := clusteredReport()
+	r.Run.Skipped = []string{"backup", "dns", "s3", "video"}
+	page := htmlBody(t, r)
+
+	assert.Contains(t, htmlBetween(t, page, "<header", "</header>"), "(without backup, dns and 2 more)")
+	assert.Contains(t, htmlBetween(t, page, `id="about"`, "</section>"), "(without backup, dns, s3 and video)")
+}
+
+func TestHTMLNamesEachSubjectOnceAndWorstFirst(t *testing.T) {
+	fixture := scenario{run: newRun("svc1")}
+	fixture.pass("hosts.self", 1)
+	fixture.pass("storage.space", 1)
+	fixture.add(newFinding(checks.Warn, "clock.offset", "svc1", "slow"), newFinding(checks.Fail, "dns.mx", "example.com", "no MX"))
+	r := fixture.report(Options{})
+	r.facts = map[string]string{"storage": "9 GB free", "clock": "Etc/UTC"}
+
+	unfolded, _, _ := strings.Cut(htmlBody(t, r), `class="folded"`)
+	assert.Equal(t, []string{"✗ dns", "! clock", "✓ storage", "✓ hosts"}, findAll(`>([✗!✓] \w+)</b>`, unfolded))
+}
+
+func TestHTMLDrawsNoSingleServer(t *testing.T) {
+	r := clusteredReport()
+	parts := []string{`class="drawing"`, `class="clusters"`, "Start here"}
+	for _, part := range parts {
+		assert.Contains(t, htmlBody(t, r), part)
+	}
+
+	r.Platform.Nodes = r.Platform.Nodes[:1]
+	for _, part := range parts {
+		assert.NotContains(t, htmlBody(t, r), part)
+	}
+}
+
+func TestHTMLStartHereDoesNotRepeatASingleProblem(t *testing.T) {
+	fixture := scenario{run: newRun("a", "b")}
+	fixture.add(newFinding(checks.Fail, "dns.mx", "example.com", "no MX"), newFinding(checks.Warn, "clock.offset", "a", "slow"))
+	r := fixture.report(Options{})
+	r.Platform.Nodes = []Node{{Name: fqdn("a")}, {Name: fqdn("b")}}
+
+	assert.NotContains(t, htmlBody(t, r), "Start here")
+}
+
+func TestHTMLLinksToOtherCauses(t *testing.T) {
+	disk := newFinding(checks.Fail, "storage.space", "/opt", "the disk is full")
+	ping := newFinding(checks.Fail, "network.ping", "svc3", "no response")
+	quorum := withRootCause(newFinding(checks.Fail, "mesh.leader", "mesh", "no leader").AsOutage(), disk).
+		WithEvidence("causes", "network.ping svc3\nstorage.space /opt")
+	page := htmlBody(t, readEdited(t, reportOfFindings(Options{}, disk, ping, quorum), `"entries"`, `"other"`))
+
+	assert.Equal(t, []string{`problem <a class="entry" href="#entry-1">1</a>`}, findAll(`\(also caused by (.*?)\)`, page))
+}
+
+func TestHTMLLinksToTheEntriesOfAFixFile(t *testing.T) {
+	r := reportOnNodes(nil, []string{"a"},
+		failureOn("a", "hosts.self", automatableRemedy("x")),
+		failureOn("a", "system.locale", automatableRemedy("y")),
+		failureOn("a", "clock.timezone", automatableRemedy("z")))
+	offer := htmlBetween(t, htmlBody(t, r), `id="apply-fixes"><p>`, "</p>")
+
+	assert.Equal(t, []string{"1", "2", "3"}, findAll(`href="#entry-(\d)"`, offer))
+	assert.Equal(t, "To review and apply the fixes for numbers 1, 2 and 3:", regexp.MustCompile(`<.*?>`).ReplaceAllString(offer, ""))
+}
+
+func TestHTMLClusterTableSaysWhatItCounts(t *testing.T) {
+	table := htmlBetween(t, htmlBody(t, clusteredReport()), `class="clusters"`, "</div>")
+	assert.Contains(t, table, "2 of 3 ready")
+	assert.Contains(t, table, "ready if it can vote or take over")
 }
 
 // Passes are counted instead of listed, so that the page of a large platform opens quickly.

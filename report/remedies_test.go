@@ -24,5 +24,5 @@ func TestFixStartsWithItsSentence(t *testing.T) {
 	})
 
 	assert.Regexp(t, `fix +Start the time service\. Run on all 15 nodes:\n +timedatectl`, renderOnScreen(t, fixture))
-	assert.Contains(t, render(t, WriteHTML, fixture.report(Options{})), "<p>Start the time service.</p><pre># on ")
+	assert.Contains(t, render(t, WriteHTML, fixture.report(Options{})), "<p>Start the time service. <b>Run on all 15 nodes:</b></p><pre>timedatectl")
 }

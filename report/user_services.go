@@ -113,36 +113,6 @@ func (s serviceResult) summary() string {
 	return text
 }
 
-// A serviceLine is a service with the words for its cause.
-type serviceLine struct {
-	serviceResult
-	// Cause is the headline of the entry that explains the state, or the waiver that covers it. It may be empty.
-	Cause string
-}
-
-// describeServices returns a line for each service of the report.
-func (d describer) describeServices(report Report) []serviceLine {
-	return xslices.Map(report.Services, func(service serviceResult) serviceLine {
-		return serviceLine{service, d.describeCauseOfService(report, service)}
-	})
-}
-
-func (d describer) describeCauseOfService(report Report, service serviceResult) string {
-	switch {
-	case service.problem == nil:
-		return ""
-	case service.Waived != nil:
-		return service.CausedBy.String() + ", " + service.Waived.String()
-	}
-
-	entry := report.overview().entryOf(service.problem)
-	if entry == nil {
-		return service.CausedBy.String()
-	}
-
-	return withCheckTag(d.describeHeadline(entry, maxPreviewItems), entry.lines[0].check)
-}
-
 // explainService returns the evidence for the service's state, with the number of the entry that explains it.
 func (o *overview) explainService(service serviceResult) string {
 	if service.Waived != nil {

@@ -27,19 +27,21 @@ filter.addEventListener("input", () => {
   for (const group of all("section:has(article), .subject")) {
     group.hidden = !group.querySelector("article:not([hidden]), .subject > ul > li:not([hidden])");
   }
-  for (const overview of all("#platform")) overview.hidden = filter.value !== "";
+  for (const overview of all("#platform, #facts")) overview.hidden = filter.value !== "";
+  for (const checks of all("#all-checks > details")) checks.open ||= filter.value !== "";
   const left = all("article:not([hidden])").length;
   document.getElementById("found").textContent = filter.value ? `${left} of ${all("article").length}` : "";
 });
 
-// A link leads to its entry, also where that is folded or filtered out.
-for (const link of all('main a[href^="#"]')) {
-  link.addEventListener("click", () => {
-    filter.value = "";
-    filter.dispatchEvent(new Event("input"));
-    document.getElementById(link.hash.slice(1)).querySelector("details").open = true;
-  });
+// A link leads to its target, also where that is folded or filtered out.
+function reveal(hash) {
+  filter.value = "";
+  filter.dispatchEvent(new Event("input"));
+  const fold = document.getElementById(hash.slice(1))?.querySelector(":scope > details");
+  if (fold) fold.open = true;
 }
+for (const link of all('a[href^="#"]')) link.addEventListener("click", () => reveal(link.hash));
+if (location.hash) reveal(location.hash);
 
 const unfold = document.getElementById("unfold");
 unfold.addEventListener("click", () => {
