@@ -4,6 +4,7 @@ package report
 // [checks.Module.Summarize].
 
 import (
+	"slices"
 	"strings"
 
 	"carbonio-check/internal/model/outages"
@@ -40,6 +41,17 @@ func (r Report) factLines() []factLine {
 		}
 	}
 	return lines
+}
+
+// subjectsWithoutLine returns the names of the other subjects that apply. They have all passed.
+func (o *overview) subjectsWithoutLine(lines []factLine) []string {
+	var names []string
+	for _, subject := range o.screenSubjects {
+		if subject.Applies() && !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name }) {
+			names = append(names, subject.Name)
+		}
+	}
+	return names
 }
 
 // Text returns the problems, followed by the facts.

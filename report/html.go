@@ -128,6 +128,7 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 		page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 	}
 
+	page.assignEntryIDs()
 	page.assignProblemsToNodes()
 	return page
 }
@@ -154,29 +155,11 @@ type htmlFacts struct {
 }
 
 func newHTMLFacts(report Report) htmlFacts {
-	var facts htmlFacts
+	order := []subjectState{stateFailed, stateUnknown, stateWarning, stateAffected, stateWaived, statePartlyChecked, statePassed}
 
 	lines := report.factLines()
-	for _, subject := range report.overview().screenSubjects {
-		hasLine := slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name })
-		switch state := subject.ShownState(); {
-		case hasLine, !subject.Applies():
-		case state == statePassed:
-			facts.OthersPassed = append(facts.OthersPassed, subject.Name)
-		default:
-			lines = append(lines, factLine{Subject: subject.Name, State: state, Facts: describeTotals(subject)})
-		}
-	}
-
-	for _, state := range subjectStatesWorstFirst {
-		facts.Lines = append(facts.Lines, xslices.Filter(lines, func(line factLine) bool { return line.State == state })...)
-	}
-	return facts
-}
-
-// subjectStatesWorstFirst orders the lines of facts.
-var subjectStatesWorstFirst = []subjectState{
-	stateFailed, stateUnknown, stateWarning, stateAffected, stateWaived, statePartlyChecked, statePassed,
+	slices.SortStableFunc(lines, func(a, b factLine) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
+	return htmlFacts{Lines: lines, OthersPassed: report.overview().subjectsWithoutLine(lines)}
 }
 
 // verdictCSSClass returns the CSS class for a verdict.

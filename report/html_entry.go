@@ -18,8 +18,9 @@ const maxFindingsPerEntry = 500
 // An htmlEntry is a problemEntry prepared for the template "entry".
 type htmlEntry struct {
 	Status checks.Status
-	Number int  // the problem's number, which is the same in all formats
-	IsOpen bool // the entry is expanded when the page loads
+	ID     string // the anchor for links from elsewhere: the check's ID, plus a number if an earlier entry has the same check
+	Number int    // the problem's number, which is the same in all formats
+	IsOpen bool   // the entry is expanded when the page loads
 
 	Heading       string
 	Check         string   // the check's ID; empty if the entry covers several checks
@@ -226,6 +227,19 @@ func (p *htmlPage) StartList() *startList {
 
 	listed := min(len(urgent), maxPreviewItems)
 	return &startList{Listed: urgent[:listed], Omitted: urgent[listed:]}
+}
+
+// assignEntryIDs gives each entry an anchor that, unlike its number, is usually the same in the next run.
+func (p *htmlPage) assignEntryIDs() {
+	entriesPerCheck := map[string]int{}
+	for _, entry := range p.allEntries() {
+		check := entry.entry.lines[0].check
+		entriesPerCheck[check]++
+		entry.ID = check
+		if entriesPerCheck[check] > 1 {
+			entry.ID += fmt.Sprint("-", entriesPerCheck[check])
+		}
+	}
 }
 
 // CauseNames returns the names of the findings that caused this problem. They have no entry, because they are waived.

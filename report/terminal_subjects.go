@@ -22,25 +22,19 @@ func (p *terminalPage) drawSubjects(overview *overview, lines []factLine) {
 	}
 	p.drawFactLines(lines)
 
-	var passed [][]terminal.Span
-	var inapplicable []string
-	for _, subject := range overview.screenSubjects {
-		switch {
-		case !subject.Applies():
-			inapplicable = append(inapplicable, subject.Name)
-		case !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name }):
-			passed = append(passed, []terminal.Span{statePassed.symbol(), plainSpan(" " + subject.Name)})
-		}
-	}
-
-	switch {
+	switch passed := overview.subjectsWithoutLine(lines); {
 	case p.focusesOnProblems && len(passed) > maxNamesInSummary:
 		p.WriteParagraph(2, 4, statePassed.symbol(), plainSpan(" "+english.Count(len(passed), "other")))
 	case len(passed) > 0:
-		p.WriteGrid(2, passed)
+		p.WriteGrid(2, xslices.Map(passed, func(name string) []terminal.Span {
+			return []terminal.Span{statePassed.symbol(), plainSpan(" " + name)}
+		}))
 	}
+
+	inapplicable := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool { return !subject.Applies() })
 	if len(inapplicable) > 0 && p.isVerbose {
-		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))
+		names := xslices.Map(inapplicable, func(subject *resultTotals) string { return subject.Name })
+		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(names, ", ")))
 	}
 }
 

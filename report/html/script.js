@@ -37,7 +37,7 @@ filter.addEventListener("input", () => {
 function reveal(hash) {
   filter.value = "";
   filter.dispatchEvent(new Event("input"));
-  const fold = document.getElementById(hash.slice(1))?.querySelector(":scope > details");
+  const fold = document.getElementById(hash.slice(1))?.closest("article, section")?.querySelector(":scope > details");
   if (fold) fold.open = true;
 }
 for (const link of all('a[href^="#"]')) link.addEventListener("click", () => reveal(link.hash));
