@@ -4,6 +4,7 @@ package report
 // HTML, Markdown and JSON reports show them. Result keeps them in an unexported field, which no stored state can hold.
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -22,8 +23,9 @@ func (e *problemEntry) ownErrorLines() []string {
 		return head.errorLines
 	}
 
+	nodeOf := func(result Result) string { return cmp.Or(result.node, result.Vantage) }
 	for _, result := range slices.Concat(e.allResults(), e.consequences) {
-		isOwn := len(result.units) > 0 && slices.Contains(head.units, result.units[0]) && result.nodeName() == head.nodeName()
+		isOwn := len(result.units) > 0 && slices.Contains(head.units, result.units[0]) && nodeOf(result) == nodeOf(*head)
 		if isOwn && len(result.errorLines) > 0 {
 			return result.errorLines
 		}

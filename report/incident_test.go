@@ -322,9 +322,10 @@ func TestStartHereQuotesTheFatalLineOfAnExplainedUnit(t *testing.T) {
 	assert.Regexp(t, `(?s)START HERE.*logged +FATAL: wombat\n`, renderFormat(t, formatsWithEntries["tty"], report))
 }
 
-func TestErrorLinesOfAConsequenceNameTheirUnit(t *testing.T) {
+func TestErrorLinesOfAConsequenceAreNotShown(t *testing.T) {
 	disk := newFinding(checks.Fail, "storage.space", "/opt", "the disk is full")
 	report := reportOfFindings(Options{}, disk, withRootCause(failedUnit("slapd", "svc1", "no space left"), disk))
 
-	assert.Regexp(t, `logged +by slapd:\n +no space left\n`, renderFormat(t, formatsWithEntries["tty"], report))
+	assert.NotContains(t, renderFormat(t, formatsWithEntries["tty"], report), "no space left")
+	assert.Contains(t, render(t, WriteJSON, report), "no space left")
 }

@@ -365,8 +365,8 @@ func TestBlockedSubject(t *testing.T) {
 		newFinding(checks.Skip, "video.ports", "", "no video server"))
 
 	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), fixture.report(Options{}))
-	require.Contains(t, text, "✗ dns  ◌ network  (◌ = affected)\n")
+	require.Contains(t, text, "  ✗ dns      dns.resolvers reports a problem (see 1)\n  ◌ network  svc1: cannot check the network (see 1)\n")
 
 	text = render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth, ASCII: true}), fixture.report(Options{}))
-	require.Contains(t, text, "x dns  o network  (o = affected)\n")
+	require.Contains(t, text, "  x dns      dns.resolvers reports a problem (see 1)\n  o network  svc1: cannot check the network (see 1)\n")
 }

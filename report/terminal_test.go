@@ -285,7 +285,7 @@ func TestTTYCauses(t *testing.T) {
 		withVantage("svc2", newBlocked("network.port", "b:1", "network.ping", "b")), // The root cause may come from another node.
 		newBlocked("network.mtu", "b", "nothing.there", ""))
 
-	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
+	require.Less(t, strings.Index(got, "[network.ping]"), strings.Index(got, "[clock.service]"), "the cause comes first")
 	require.Contains(t, got, "this blocks the check network.port\n")
 	require.Equal(t, 1, strings.Count(got, "blocks "), got)
 }

@@ -90,7 +90,15 @@ func TestListOmissions(t *testing.T) {
 	providersMX := folded(failure("dns.mx")).CausedBy(fault.WrongHostname.On(server).Ref())
 	providersMX.Cause = new(fault.Ref("system.hostname", server))
 
+	// This is the node's name if /etc/hosts has the hostname on the line of localhost.
+	onLocalhost := func(finding checks.Finding) checks.Finding {
+		finding.Vantage = "localhost"
+		return finding
+	}
+
 	single := newScope(checks.Preinstall)
+	localhost := newScope(checks.Preinstall)
+	localhost.Vantages[0].Node, localhost.Topology.Nodes[0].Name = "localhost", "localhost"
 	withInventory := newScope(checks.Preinstall, "mta.example.com")
 	withInventory.Topology.Inventory = &platform.Inventory{}
 
@@ -104,6 +112,12 @@ func TestListOmissions(t *testing.T) {
 		"a failure has run":               {single, []checks.Finding{failure("dns.mx")}, nil},
 		"even if it is folded":            {single, []checks.Finding{folded(failure("system.ports"))}, nil},
 		"but not for a provider's domain": {single, []checks.Finding{providersMX}, []string{"MX: blocked by system.hostname"}},
+		"a name without a domain blocks the lookup": {
+			localhost,
+			[]checks.Finding{onLocalhost(noMX), onLocalhost(failure("system.hostname"))},
+			[]string{"MX: blocked by system.hostname"},
+		},
+		"another fault of the name does not": {single, []checks.Finding{noMX, failure("system.hostname")}, []string{"MX: the domain is internal"}},
 		"a folded unknown names its cause": {
 			single,
 			[]checks.Finding{folded(newFinding(checks.Unknown, "dns.mx", "example.com", "no answer"))},
