@@ -46,17 +46,24 @@ func (r Result) unknownHeadline() checks.Headline {
 	return checks.Headline{Problem: "cannot check " + topic, Repair: "can check " + topic + " again"}
 }
 
-// A headlineGroup is the headline that some results share, with the nodes that are at fault.
+// A headlineGroup is the headline that some results share, with the nodes that are at fault and those that report it.
 type headlineGroup struct {
-	problem string
-	nodes   []string
+	problem         string
+	nodes, vantages []string
 }
 
 // groupAround returns the group of those of the results that have the lead's headline.
 func (d describer) groupAround(lead Result, results []Result) headlineGroup {
 	group := headlineGroup{problem: lead.newsHeadline().Problem}
 	for result := range xslices.Pointers(results) {
-		if result.Check == lead.Check && result.newsHeadline().Problem == group.problem {
+		if result.Check != lead.Check || result.newsHeadline().Problem != group.problem {
+			continue
+		}
+
+		group.vantages = append(group.vantages, result.Vantage)
+		if result.isTooBusy() {
+			group.nodes = append(group.nodes, d.allNodes.namedIn(result.Vantage)...)
+		} else {
 			group.nodes = append(group.nodes, result.nodesAtFault(d.allNodes)...)
 		}
 	}
@@ -67,8 +74,12 @@ func (d describer) groupAround(lead Result, results []Result) headlineGroup {
 func mergeAlikeGroups(groups []headlineGroup) []headlineGroup {
 	var merged []headlineGroup
 	for _, alike := range groupBy(groups, func(group headlineGroup) string { return group.problem }) {
-		nodes := xslices.Map(alike, func(group headlineGroup) []string { return group.nodes })
-		merged = append(merged, headlineGroup{alike[0].problem, slices.Concat(nodes...)})
+		sum := headlineGroup{problem: alike[0].problem}
+		for _, group := range alike {
+			sum.nodes = append(sum.nodes, group.nodes...)
+			sum.vantages = append(sum.vantages, group.vantages...)
+		}
+		merged = append(merged, sum)
 	}
 	return merged
 }
@@ -79,9 +90,16 @@ func (d describer) describeGroup(group headlineGroup) string {
 		return group.problem
 	}
 
-	nodes := xslices.Map(xslices.SortedUnique(group.nodes), d.ShortName)
-	if len(nodes) > maxNamesInSummary {
-		return english.Count(len(nodes), "node") + ": " + group.problem
+	nodes := xslices.SortedUnique(group.nodes)
+	where := english.Count(len(nodes), "node")
+	if len(nodes) <= maxNamesInSummary {
+		where = english.List(xslices.Map(nodes, d.ShortName))
 	}
-	return english.List(nodes) + ": " + group.problem
+
+	// If only one of several nodes reports another's fault, that may lie on the path between them.
+	vantages := xslices.SortedUnique(group.vantages)
+	if len(vantages) == 1 && len(d.observedNodes) > 1 && slices.Contains(d.observedNodes, vantages[0]) && !slices.Contains(nodes, vantages[0]) {
+		return where + ": " + group.problem + ", as seen from " + d.ShortName(vantages[0])
+	}
+	return where + ": " + group.problem
 }

@@ -78,8 +78,8 @@ func numbersOf(shares []share) []int {
 
 // sharesOf returns the subject's shares in the entries, first those that have the subject's state, and then from the worst.
 //
-// A share has the words of the entry's head if that belongs to the subject, or if the subject is only derived from it. Otherwise
-// it has those of the subject's worst result in the entry, so that one fault does not give many lines the same words.
+// Only the subject of an entry's head has the head's words, so that one fault does not give many lines the same ones. Another
+// subject has those of its own worst result in the entry. If it is only derived from the entry, it names the head's subject.
 func (d describer) sharesOf(overview *overview, subject *resultTotals) []share {
 	isCause := map[int]bool{}
 	for _, cause := range subject.Causes {
@@ -100,7 +100,8 @@ func (d describer) sharesOf(overview *overview, subject *resultTotals) []share {
 			worst := slices.MinFunc(own, compareFromWorst)
 			shares = append(shares, share{d.groupAround(worst, own), entry.number, worst.subjectState()})
 		case isCause[entry.number]:
-			shares = append(shares, share{d.groupAround(head, entry.allResults()), entry.number, stateAffected})
+			words := "affected by the problem in " + cmp.Or(head.screenSubject, head.Subject())
+			shares = append(shares, share{headlineGroup{problem: words}, entry.number, stateAffected})
 		}
 	}
 
@@ -137,7 +138,7 @@ func (d describer) describeHiddenProblems(skips []Result) string {
 	var groups []headlineGroup
 	for _, skip := range skips {
 		if skip.hiddenHeadline != "" {
-			groups = append(groups, headlineGroup{skip.hiddenHeadline, skip.nodesAtFault(d.allNodes)})
+			groups = append(groups, headlineGroup{problem: skip.hiddenHeadline, nodes: skip.nodesAtFault(d.allNodes)})
 		}
 	}
 	if len(groups) == 0 {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/fixtures/screen"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/report/terminal"
 )
 
@@ -52,6 +53,22 @@ func TestSubjectLineBeginsWithWhatIsWrong(t *testing.T) {
 
 		lines := screen.SubjectLines(render(t, terminalWriter(test.term), r))
 		assert.Equal(t, []screen.SubjectLine{{Symbol: "✗", Subject: "storage", Text: test.want}}, lines, name)
+	}
+}
+
+func TestSubjectLineNamesTheNodes(t *testing.T) {
+	silent := withNodeOfTarget(newFinding(checks.Fail, "network.ping", fqdn("svc3"), "svc3 is silent"))
+	silent = headline.MarkSilentNode(silent)
+	busy := withNodeOfTarget(newUnknown("network.ping", fqdn("svc3"), "no response in time"))
+	busy.Marks.Add(mark.TooBusy)
+
+	for want, findings := range map[string][]checks.Finding{
+		"svc3: not responding (see 1)":                    {silent, withVantage("svc2", silent)},
+		"svc3: not responding, as seen from svc1 (see 1)": {silent},
+		"svc1: too busy for some checks (see 1)":          {busy},
+	} {
+		r := scenario{run: newRun("svc1", "svc2"), findings: findings}.report(Options{})
+		assert.Equal(t, want, screen.SubjectLines(render(t, terminalWriter(terminal.Terminal{Width: 80}), r))[0].Text)
 	}
 }
 
