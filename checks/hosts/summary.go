@@ -18,9 +18,10 @@ func summarize(subject summary.Subject) string {
 }
 
 // withOwnAddress adds the address to which the file maps its own node, whether or not that is the right one.
+// A node that goes by the name localhost has no such line, because that name is not its own.
 func (f nodeHostsFile) withOwnAddress(finding checks.Finding) checks.Finding {
 	lines := xslices.Filter(f.lookup(f.Vantage), isIPv4Line)
-	if len(lines) == 0 {
+	if len(lines) == 0 || isLocalhostName(f.Vantage) {
 		return finding
 	}
 	return summary.With(finding, ownEntry{name: f.Vantage, address: lines[0].Address})
@@ -34,17 +35,28 @@ type ownEntry struct {
 
 func describeOwnAddresses(subject summary.Subject) string {
 	entries := summary.Read[ownEntry](subject, ownHostnameCheck).Values()
-	slices.SortStableFunc(entries, func(a, b ownEntry) int { return a.address.Compare(b.address) })
 
 	switch {
 	case len(entries) == 0:
 		return ""
 	case len(entries) > 1:
-		return fmt.Sprintf("%d nodes from %s to %s", len(entries), entries[0].address, entries[len(entries)-1].address)
+		return describeAddressRange(entries)
 	case subject.Passes(ownHostnameCheck):
 		return fmt.Sprintf("%s is %s", entries[0].name, entries[0].address)
 	}
 	return fmt.Sprintf("%s lists %s as %s", hostsPath, entries[0].name, entries[0].address)
+}
+
+// describeAddressRange returns the lowest and the highest address. A loopback address is no part of the platform's range.
+func describeAddressRange(entries []ownEntry) string {
+	addresses := xslices.Map(entries, func(entry ownEntry) netip.Addr { return entry.address })
+	addresses = slices.DeleteFunc(addresses, netip.Addr.IsLoopback)
+	slices.SortFunc(addresses, netip.Addr.Compare)
+
+	if addresses = slices.Compact(addresses); len(addresses) < 2 {
+		return ""
+	}
+	return fmt.Sprintf("addresses %s to %s", addresses[0], addresses[len(addresses)-1])
 }
 
 // describeListedNodes returns how many nodes have a correct line, in the file that has the fewest.
@@ -67,13 +79,17 @@ func describeListedNodes(subject summary.Subject) string {
 	}
 
 	fewest := slices.Min(slices.Collect(maps.Values(correctByFile)))
-	switch {
-	case fewest == total && len(correctByFile) == total:
-		return "all in " + hostsPath
-	case fewest == total:
+	if fewest == total {
 		return english.All(total) + " nodes in " + hostsPath
 	}
 
 	maps.DeleteFunc(correctByFile, func(_ string, correct int) bool { return correct > fewest })
-	return fmt.Sprintf("%d of %d nodes listed correctly%s", fewest, total, subject.On(slices.Collect(maps.Keys(correctByFile))...))
+	text := fmt.Sprintf("only %d of %d nodes %s a correct line", fewest, total, english.ByCount(fewest, "has", "have"))
+	if fewest == 0 {
+		text = "no node has a correct line"
+	}
+	if where := subject.On(slices.Collect(maps.Keys(correctByFile))...); where != "" {
+		text += " in " + hostsPath + where
+	}
+	return text
 }
