@@ -172,7 +172,8 @@ var unitsCheck = &checks.Check{
 	ID:       checks.ServicesUnitsID,
 	Title:    "All required services are running and stable",
 	Headline: checks.Headline{Problem: "Carbonio services are failing", Repair: "the services run again"},
-	Why: "While a service is down, the features that need it fail. A service that is still starting does not fail the check, " +
+	Why: "Carbonio's services depend on each other, so one that stops can cause errors in others. " +
+		"A service that is still starting does not fail the check, " +
 		"because the mailbox takes minutes to start. It fails once its start has repeated the same error for a minute. A " +
 		"service that has recovered from repeated failures gets a warning for ten minutes. One that crashed and that systemd " +
 		"restarted gets a warning for 26 hours, which a scheduled run sends once.",
