@@ -50,6 +50,7 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 
 	page := newTerminalPage(report, term)
 	page.hidesErrorLines = true
+	page.repeatsFixes = true // An alert has a fix for each entry.
 	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(comparedRunSuffix(since, report.Run)))
 
 	if !term.Brief {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -33,25 +34,32 @@ func NewDiscoveryInfo(topology platform.Topology) *DiscoveryInfo {
 	}
 }
 
-// describeTopologyOrigin returns the line of a header that says where the list of nodes comes from.
-// It returns "" for a run with an inventory.
-func describeTopologyOrigin(run RunInfo) string {
-	discovery := run.Discovery
-	switch {
-	case discovery == nil:
-		return run.Assumed
-	case discovery.Complete && run.isRemote():
-		return "nodes from " + english.List(discovery.Sources)
-	case discovery.Complete:
-		return "nodes discovered from " + cmp.Or(strings.Join(discovery.Sources, ", "), "this node")
+// describeOriginOfNodes returns where the list of nodes comes from, or "" if the user has given it.
+func describeOriginOfNodes(report Report) string {
+	switch run := report.Run; {
+	case run.Discovery != nil && run.Discovery.Complete:
+		return "discovered from " + cmp.Or(strings.Join(run.Discovery.Sources, ", "), "this node")
+	case run.Discovery != nil:
+		return "partial discovery"
+	case run.Assumed != "" && len(report.Platform.Nodes) == 1:
+		if run.Scenario == checks.SingleServer {
+			return "assumed"
+		}
+		return "no other is known; see -i"
+	case run.PeerOrigin == preinstall.PeersGuessed:
+		return "a guess from /etc/hosts; see -i"
+	case run.PeerOrigin == preinstall.PeersFromHostsFile:
+		return "from /etc/hosts; see -i"
+	}
+	return ""
+}
+
+// gapRows returns a row for each source that a partial discovery could not read.
+func gapRows(run RunInfo) []headerRow {
+	if run.Discovery == nil {
+		return nil
 	}
 
-	gaps := discovery.Gaps
-	if len(gaps) > maxGapsInHeader {
-		gaps = append(gaps[:maxGapsInHeader:maxGapsInHeader], english.AndMore(len(gaps)-maxGapsInHeader))
-	}
-	if run.Scenario == checks.SingleServer {
-		return "partial discovery, with no sign of other nodes (" + strings.Join(gaps, "; ") + ")"
-	}
-	return "partial discovery, so nodes may be missing and redundancy is unknown (" + strings.Join(gaps, "; ") + ")"
+	gaps := english.Truncate(run.Discovery.Gaps, maxGapsInHeader)
+	return xslices.Map(gaps, func(gap string) headerRow { return headerRow{Label: labelNotRead, Value: gap} })
 }

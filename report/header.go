@@ -1,6 +1,6 @@
 package report
 
-// This file words what a run has checked, for the header of each format.
+// This file words what a run has checked, and on which premises, for the header of each format.
 
 import (
 	"fmt"
@@ -8,66 +8,141 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
+// A headerLabel says what a row of the header is about. The name of a premise is one too.
+type headerLabel string
+
+const (
+	labelPlatform   headerLabel = "platform"
+	labelNodesFrom  headerLabel = "nodes from"
+	labelNotRead    headerLabel = "not read"
+	labelDataFrom   headerLabel = "data from"
+	labelRoles      headerLabel = "roles"
+	labelOtherNodes headerLabel = "other nodes"
+	labelCarbonio   headerLabel = "Carbonio"
+	labelUpgradeTo  headerLabel = "upgrade to"
+	labelConfig     headerLabel = "config"
+)
+
+// A headerRow is one fact about a run.
+type headerRow struct {
+	Label headerLabel
+	// Value may end with its origin in parentheses.
+	Value string
+	// isPremise is set for the mail domain and the like, and isUnknown if such a premise has no value.
+	isPremise, isUnknown bool
+}
+
+// headerRows returns the facts that head a report: the platform, its Carbonio, the configuration files and the premises.
+// A label can appear more than once.
+func headerRows(report Report) []headerRow {
+	rows := slices.Concat(remoteRows(report.Run), gapRows(report.Run))
+	if !report.Run.isRemote() {
+		rows = platformRows(report)
+	}
+
+	for _, path := range report.Run.Config {
+		rows = append(rows, headerRow{Label: labelConfig, Value: path})
+	}
+	rows = append(rows, xslices.Map(report.Run.Premises, premiseRow)...)
+	return xslices.Filter(rows, func(row headerRow) bool { return row.Value != "" })
+}
+
+// remoteRows returns where a remote run has its servers from. It knows nothing else about their platform.
+func remoteRows(run RunInfo) []headerRow {
+	if run.Discovery != nil {
+		return []headerRow{{Label: labelNodesFrom, Value: english.List(run.Discovery.Sources)}}
+	}
+	return []headerRow{{Label: labelNodesFrom, Value: run.Inventory}}
+}
+
+func platformRows(report Report) []headerRow {
+	rows := []headerRow{{Label: labelPlatform, Value: describePlatform(report)}}
+	rows = append(rows, gapRows(report.Run)...)
+
+	vantages := report.platformVantages()
+	if total := len(report.Platform.Nodes); len(vantages) > 1 && len(vantages) < total {
+		rows = append(rows, headerRow{Label: labelDataFrom, Value: fmt.Sprintf("%d of %d nodes", len(vantages), total)})
+	}
+
+	return append(append(rows, roleRows(report)...),
+		headerRow{Label: labelCarbonio, Value: describeCarbonio(report.Run, vantages)},
+		headerRow{Label: labelUpgradeTo, Value: report.Run.Upgrade},
+	)
+}
+
+// describePlatform returns a text such as "HA with 15 nodes (discovered from LDAP)", or "" if no node is known.
+func describePlatform(report Report) string {
+	run, count := report.Run, len(report.Platform.Nodes)
+	if count == 0 {
+		return ""
+	}
+
+	nodes := english.Count(count, "node")
+	if run.Discovery != nil && !run.Discovery.Complete && run.Scenario != checks.SingleServer {
+		nodes = "at least " + nodes
+	}
+
+	text := run.Scenario.Title() + " with " + nodes
+	switch {
+	case run.Scenario == "", run.PeerOrigin == preinstall.PeersGuessed, report.hasInventoryWithoutRoles():
+		text = nodes
+	case run.Scenario == checks.SingleServer && count == 1:
+		text = "single server"
+	}
+	return withReason(text, describeOriginOfNodes(report))
+}
+
 // hasInventoryWithoutRoles reports whether the inventory has several nodes and no Carbonio group, so that it shows no scenario.
 func (r Report) hasInventoryWithoutRoles() bool {
-	for _, node := range r.Platform.Nodes {
-		if len(node.Components) > 0 {
-			return false
+	return r.Run.Inventory != "" && len(r.Platform.Nodes) > 1 && !slices.ContainsFunc(r.Platform.Nodes, Node.hasRoles)
+}
+
+func (n Node) hasRoles() bool { return len(n.Components) > 0 }
+
+// roleRows returns the roles that the user has stated, and the nodes whose roles are unknown for lack of an inventory.
+func roleRows(report Report) []headerRow {
+	if report.Run.Assumed == "" || report.Run.Discovery != nil {
+		return nil
+	}
+
+	var rows []headerRow
+	var withoutRoles []string
+	shortNames := english.ShortenNodeNames(report.AllNodeNames())
+	for _, node := range report.Platform.Nodes {
+		switch {
+		case slices.Contains(report.Platform.withStatedRoles, node.Name):
+			roles := english.List(node.Components) + " on " + shortNames[node.Name]
+			rows = append(rows, headerRow{Label: labelRoles, Value: withReason(roles, "from --role")})
+		case !node.hasRoles():
+			withoutRoles = append(withoutRoles, shortNames[node.Name])
 		}
 	}
-	return r.Run.Inventory != "" && len(r.Platform.Nodes) > 1
+
+	switch len(withoutRoles) {
+	case 0:
+		return rows
+	case len(report.Platform.Nodes):
+		return []headerRow{{Label: labelRoles, Value: "unknown (see --role, or -i with an inventory)"}}
+	}
+	return append(rows, headerRow{Label: labelOtherNodes, Value: listWithAnd(withoutRoles, maxNamesInList) + ", with unknown roles (see -i)"})
 }
 
-// headerFacts returns the items of a report's header, which end with the configuration files.
-func headerFacts(report Report) []string {
-	facts := []string{"remote run"}
-	if !report.Run.isRemote() {
-		facts = platformFacts(report)
-	} else if report.Run.Inventory != "" {
-		facts = append(facts, "nodes from "+report.Run.Inventory)
+// describeCarbonio returns a text such as "Advanced 26.9 (/opt/zextras/.version), installed".
+func describeCarbonio(run RunInfo, vantages []checks.Vantage) string {
+	product := run.Edition.Title()
+	if run.Release != "" {
+		product = strings.TrimSpace(product + " " + run.Release + releaseSuffix(run.Release, vantages))
 	}
-
-	if paths := report.Run.Config; len(paths) > 0 {
-		facts = append(facts, "config "+strings.Join(paths, ", "))
+	if len(vantages) == 0 {
+		return product
 	}
-	return facts
-}
-
-// platformFacts returns the number of nodes, the scenario, whether Carbonio is installed, its release and its edition.
-func platformFacts(report Report) []string {
-	vantages := report.platformVantages()
-	nodeCount := english.Count(len(report.Platform.Nodes), "node")
-
-	var facts []string
-	switch {
-	case len(vantages) > 1 && len(vantages) < len(report.Platform.Nodes):
-		facts = append(facts, fmt.Sprintf("data from %d of %s", len(vantages), nodeCount))
-	case report.Run.IsScenarioGuessed:
-		facts = append(facts, nodeCount+" (a guess)")
-	case len(report.Platform.Nodes) > 0:
-		facts = append(facts, nodeCount)
-	}
-	if scenario := report.Run.Scenario; scenario != "" && !report.Run.IsScenarioGuessed && !report.hasInventoryWithoutRoles() {
-		facts = append(facts, scenario.Title())
-	}
-	if len(vantages) > 0 {
-		facts = append(facts, describeInstallationPhase(vantages))
-	}
-	if release := report.Run.Release; release != "" {
-		facts = append(facts, "Carbonio "+release+releaseSuffix(release, vantages))
-	}
-	if edition := report.Run.Edition.Title(); edition != "" {
-		facts = append(facts, edition)
-	}
-	if release := report.Run.Upgrade; release != "" {
-		facts = append(facts, "upgrade to "+release)
-	}
-	return facts
+	return strings.TrimPrefix(product+", "+describeInstallationPhase(vantages), ", ")
 }
 
 // releaseSuffix returns the text that follows the Carbonio release in the report's header. If only some of the probing

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"math"
 	"strconv"
 	"strings"
 
-	"carbonio-check/checks"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -15,7 +16,7 @@ import (
 // It starts with the verdict and with tables of the services, the problems and the facts.
 // The details of each problem are folded.
 func WriteMarkdown(w io.Writer, report Report) error {
-	writer := &markdownWriter{describer: newDescriber(report), shownEdits: shownEdits{}}
+	writer := &markdownWriter{describer: newDescriber(report)}
 
 	writer.writeVerdict(report)
 	writer.writeServices(report)
@@ -40,7 +41,7 @@ func WriteMarkdown(w io.Writer, report Report) error {
 type markdownWriter struct {
 	strings.Builder
 	describer
-	shownEdits shownEdits
+	printedFixes printedFixes
 }
 
 func (w *markdownWriter) writeVerdict(report Report) {
@@ -57,16 +58,13 @@ func (w *markdownWriter) writeVerdict(report Report) {
 // writeCircumstances writes what was checked, and the facts on which the verdict rests.
 func (w *markdownWriter) writeCircumstances(report Report) {
 	w.WriteString("\ncarbonio-check " + escapeMarkdown(report.Run.Tool))
-	for _, fact := range headerFacts(report) {
-		w.WriteString(" · " + escapeMarkdown(fact))
+	if report.Run.isRemote() {
+		w.WriteString(", remote run")
 	}
-	w.WriteString("\n")
+	w.WriteString("\n\n")
 
-	if report.Run.Discovery != nil {
-		w.WriteString("\n" + escapeMarkdown(describeTopologyOrigin(report.Run)) + "\n")
-	}
-	for _, fact := range report.Run.Premises {
-		w.WriteString("\n" + escapeMarkdown(string(fact.Name)+": "+describePremise(fact)) + "\n")
+	for _, row := range headerRows(report) {
+		w.writeDetail(detailRow{label: string(row.Label), text: row.Value})
 	}
 	for _, note := range report.Run.Notes {
 		w.WriteString("\nnote: " + escapeMarkdown(note) + "\n")
@@ -129,7 +127,8 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 	for _, row := range w.detailRows(entry) {
 		w.writeDetail(row)
 	}
-	w.writeFix(w.shownEdits.showOnce(entry.number, w.remediesOfEntry(entry)))
+	blocks, _ := w.printedFixes.arrangeOnce(w.describer, entry.number, w.remediesOfEntry(entry), math.MaxInt)
+	w.writeFix(blocks)
 	w.WriteString("\n</details>\n")
 }
 
@@ -145,9 +144,9 @@ func (w *markdownWriter) writeDetail(row detailRow) {
 	fmt.Fprintf(w, "- **%s** %s\n", escapeMarkdown(row.label), text)
 }
 
-func (w *markdownWriter) writeFix(remedies []checks.Remedy) {
+func (w *markdownWriter) writeFix(blocks []fixtext.Block) {
 	label := "**fix** "
-	for _, block := range w.arrangeFix(remedies) {
+	for _, block := range blocks {
 		paragraphs := strings.Split(strings.TrimSpace(block.Prose+" "+block.Label()), "\n")
 		fmt.Fprintf(w, "\n%s%s\n", label, strings.Join(xslices.Map(paragraphs, escapeMarkdown), "<br>"))
 		label = ""

@@ -16,6 +16,9 @@ import (
 type Platform struct {
 	Nodes    []Node    `json:"nodes"`
 	Clusters []Cluster `json:"clusters,omitempty"`
+
+	// withStatedRoles names the nodes whose components come from --role.
+	withStatedRoles []string
 }
 
 // A Node is a node of the platform, with the titles of its components.
@@ -46,6 +49,9 @@ func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
 		published.Nodes[i].Components = xslices.Map(node.Components, func(component platform.Component) string {
 			return terminal.SanitizeLine(component.Title())
 		})
+		if node.HasStatedRoles {
+			published.withStatedRoles = append(published.withStatedRoles, published.Nodes[i].Name)
+		}
 	}
 
 	for _, merged := range cluster.Merge(clusters) {

@@ -50,11 +50,15 @@ func appendNotes(notes []string, findings []checks.Finding) []string {
 	return notes
 }
 
+func premiseRow(p premise.Premise) headerRow {
+	return headerRow{Label: headerLabel(p.Name), Value: describePremise(p), isPremise: true, isUnknown: p.Value == ""}
+}
+
 // describePremise returns a premise's value with its origin, such as "example.com (from the inventory)".
 func describePremise(p premise.Premise) string {
 	switch {
 	case p.Value == "" && p.Name == premise.PublicAddress:
-		return "unknown (see public_address)"
+		return "unknown (set public_address in the configuration)"
 	case p.Value == "":
 		return "unknown" // The names follow from the hostname, so a better one is the usual cure.
 	case !p.IsInferred:
@@ -84,22 +88,18 @@ func (l verdictLimit) String() string {
 // describeVerdictLimits returns all lines beside the verdict, at their full length.
 func describeVerdictLimits(report Report) []string {
 	limits := describeVerdictWarnings(report)
-	if versions := describeReminders(report); len(versions) > 0 {
-		limits = append(limits, report.withDecidingCommand(versions[0]))
+	if versions := describeUnchecked(report); len(versions) > 0 {
+		limits = append(limits, versions[0])
 	}
 	return xslices.Map(limits, verdictLimit.String)
 }
 
-// describeVerdictWarnings returns the caveats, a line for each way of installing that will fail, and one for what was not
-// checked.
+// describeVerdictWarnings returns the caveats, and a line for each way of installing that will fail.
 func describeVerdictWarnings(report Report) []verdictLimit {
 	limits := xslices.Map(report.Run.Caveats, report.describeCaveat)
 	for _, failing := range report.Run.FailingMethods {
 		text := failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
 		limits = append(limits, verdictLimit{text: text})
-	}
-	if unchecked := describeUnchecked(report); unchecked != "" {
-		limits = append(limits, verdictLimit{text: unchecked})
 	}
 	return limits
 }
@@ -113,29 +113,23 @@ func (r Report) describeCaveat(caveat string) verdictLimit {
 	return verdictLimit{text: caveat, purpose: guess.Condition, command: r.checkCommand(scriptFile, guess.Flag, guess.Value)}
 }
 
-// describeUnchecked returns the line that names the omissions, and the nodes that were checked without root.
-// It returns "" if there are none.
-func describeUnchecked(report Report) string {
-	var parts []string
-	if omissions := report.Run.NotChecked; len(omissions) > 0 {
-		parts = append(parts, "not checked: "+describeOmissions(omissions))
-	}
-
+// describeMissingRoot returns the clause on the nodes that were checked without root, or "" if there are none.
+func describeMissingRoot(report Report) string {
 	vantages := report.platformVantages()
 	unprivileged := xslices.Filter(vantages, func(vantage checks.Vantage) bool { return vantage.Unprivileged })
 	switch {
 	case len(unprivileged) == 0:
+		return ""
 	case len(vantages) == 1 && !report.Run.Login.IsKnown:
-		parts = append(parts, "not run as root, which some checks and the fixes need (use sudo)")
-	default:
-		nodes := xslices.Map(unprivileged, func(vantage checks.Vantage) string { return vantage.Node })
-		text := "not run as root on " + listWithAnd(nodes, maxNamesInList)
-		if report.Run.Login.IsKnown {
-			text += " (needs --become)"
-		}
-		parts = append(parts, text)
+		return "not run as root, which some checks and the fixes need (use sudo)"
 	}
-	return strings.Join(parts, "; ")
+
+	nodes := xslices.Map(unprivileged, func(vantage checks.Vantage) string { return vantage.Node })
+	text := "not run as root on " + listWithAnd(nodes, maxNamesInList)
+	if report.Run.Login.IsKnown {
+		text += " (needs --become)"
+	}
+	return text
 }
 
 // describeOmissions returns a text such as "MX and PTR (blocked by system.hostname), port 25 (relay_host is set)".

@@ -32,6 +32,7 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 			{Method: preinstall.Ansible, Checks: []string{"storage.tmp"}},
 			{Method: preinstall.Manual, Checks: []string{"repository.pgdg"}},
 		},
+		Reminders: []preinstall.Reminder{{Name: "DKIM", Reason: "no key"}},
 		NotChecked: []preinstall.Omission{
 			{Name: "PTR", Reason: "a relay sends"},
 			{Name: "memory", Reason: "unreadable"},
@@ -50,11 +51,12 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 		for _, once := range []string{
 			"(guessed from the hostname; see --domain)",
 			"mail.example.com (from the inventory)",
-			"unknown (see public",
+			"unknown (set public",
 			"the server is behind NAT",
 			"an installation with Ansible will fail (see storage.tmp)",
 			"a manual installation will fail (see repository.pgdg)",
-			"not checked: PTR and port 25 (a relay sends), memory (unreadable); not run as root",
+			"not checked: PTR and port 25 (a relay sends), memory (unreadable), DKIM (no key); not run as root",
+			"not checked",
 		} {
 			assert.Equal(t, 1, strings.Count(text, once), "%s in %s", once, text)
 		}
@@ -64,7 +66,7 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 func TestFleetWithoutRootNamesBecome(t *testing.T) {
 	run := RunInfo{Vantages: []checks.Vantage{{Node: fqdn("svc1"), Unprivileged: true}}, Login: AnsibleLogin{IsKnown: true}}
 
-	assert.Equal(t, "not run as root on "+fqdn("svc1")+" (needs --become)", describeUnchecked(Report{Run: run}))
+	assert.Equal(t, "not run as root on "+fqdn("svc1")+" (needs --become)", describeMissingRoot(Report{Run: run}))
 }
 
 func TestLinesBesideTheVerdictFitTheScreen(t *testing.T) {

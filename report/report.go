@@ -85,8 +85,8 @@ type RunInfo struct {
 	// Scenario and Edition determine which requirements apply. The edition is empty if it is unknown.
 	Scenario checks.Scenario `json:"scenario,omitempty"`
 	Edition  checks.Edition  `json:"edition,omitempty"`
-	// IsScenarioGuessed is set if nothing but /etc/hosts suggests that the platform has several nodes.
-	IsScenarioGuessed bool `json:"-"`
+	// PeerOrigin says whether the other nodes come from /etc/hosts.
+	PeerOrigin preinstall.PeerOrigin `json:"-"`
 	// Discovery describes how the nodes were found. It is nil if they were not discovered.
 	Discovery *DiscoveryInfo `json:"discovery,omitempty"`
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.

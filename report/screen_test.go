@@ -94,6 +94,7 @@ func TestWarningsLeaveRoomForTheNextFailure(t *testing.T) {
 		s.add(warning)
 	}
 	s.add(newFinding(checks.Warn, "resilience.tolerance", fqdn("svc2"), "if svc2 also fails, LDAP will stop"))
+	s.run.Unexamined = slices.Repeat([]string{"something"}, screenRows) // These push all warnings off the screen.
 
 	assert.Regexp(t, `(?s)START HERE \(.*if svc2 also fails`, renderOnScreen(t, s))
 }

@@ -4,6 +4,7 @@ package report
 // work, what to fix in which order, and the verdict.
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"slices"
@@ -33,9 +34,10 @@ const (
 
 // An ending holds the choices by which the end of a report is made to fit the screen.
 type ending struct {
-	// entries are those that the ending may list, and shown is the number that it does.
-	entries []*problemEntry
-	shown   int
+	// urgent are the entries to start with. Of those, entries are the ones that the ending may list, and shown is the
+	// number that it does.
+	urgent, entries []*problemEntry
+	shown           int
 	// showsAdvice adds the sentences of the first entry's fix, and showsCommands its commands too.
 	showsAdvice, showsCommands bool
 	// suggestsTestAccount allows a line about the test account below the services.
@@ -57,31 +59,76 @@ func WriteEnding(w io.Writer, report Report, term terminal.Terminal, files []str
 
 // drawEnding draws the most detailed ending that fits the screen. The caller sets only files and suggestsTestAccount.
 func (p *terminalPage) drawEnding(report Report, e ending) {
-	all := report.overview().entries()
 	if p.term.Brief {
-		e.entries, e.shown = all, len(all)
-		p.drawEndingAs(report, e)
-		return
-	}
-
-	// The only entry is not repeated, nor is the only urgent one while it can still be seen.
-	urgent := report.overview().urgentEntries()
-	isShown := len(all) == 1 && p.firstEntryRow > 0 || len(urgent) == 1 && p.isFirstEntryOnScreen(p.measureEnding(report, e))
-	if !isShown {
-		e.entries = urgent
-		e.shown = min(len(e.entries), maxPreviewItems)
-	}
-	if e.shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
-		e.showsAdvice, e.showsCommands = true, true
-	}
-
-	for p.measureEnding(report, e) > screenRows {
-		if !e.shorten() {
-			break
-		}
+		all := report.overview().entries()
+		e.urgent, e.entries, e.shown = all, all, len(all)
+	} else {
+		e.urgent = report.overview().urgentEntries()
+		e = p.shortenToFit(report, p.withScrolledOut(report, e))
 	}
 	p.drawEndingAs(report, e)
 }
+
+// withScrolledOut returns the ending with the urgent entries that have left the screen, and with the first one's fix if
+// that has too. Each addition can push more off the screen.
+func (p *terminalPage) withScrolledOut(report Report, e ending) ending {
+	for {
+		top := p.findTopOfScreen(p.measureEnding(report, e))
+		gone := p.filterScrolledOut(e.urgent, top)
+
+		switch {
+		case len(gone) > len(e.entries):
+			e.entries, e.shown = gone, min(len(gone), maxPreviewItems)
+		case e.startsWithFirst() && !e.showsAdvice && p.entryPlaces[e.urgent[0].number].fixStart < top:
+			e.showsAdvice, e.showsCommands = true, true
+		default:
+			return e
+		}
+	}
+}
+
+// shortenToFit returns the ending once it fits the screen, and repeats nothing that can still be seen. A shorter ending
+// leaves more of the page on the screen.
+func (p *terminalPage) shortenToFit(report Report, e ending) ending {
+	for {
+		rows := p.measureEnding(report, e)
+		top := p.findTopOfScreen(rows)
+
+		switch gone := p.filterScrolledOut(e.entries, top); {
+		case len(gone) < len(e.entries):
+			e.entries, e.shown = gone, min(e.shown, len(gone))
+		case e.showsAdvice && p.entryPlaces[e.urgent[0].number].end > top:
+			e.showsAdvice, e.showsCommands = false, false
+		case rows <= screenRows || !e.shorten():
+			return e
+		}
+	}
+}
+
+// findTopOfScreen returns the offset of the page's first line that can still be seen once further rows have been drawn.
+// It is positive, so that the zero [entryPlace] of an entry that the page does not have lies above it.
+func (p *terminalPage) findTopOfScreen(furtherRows int) int {
+	page := p.Bytes()
+
+	top, rows := len(page), furtherRows
+	for top > 0 {
+		previous := bytes.LastIndexByte(page[:top-1], '\n') + 1
+		rows += 1 + max(p.TextWidth(string(page[previous:top-1]))-1, 0)/p.screenColumns
+		if rows > screenRows {
+			break
+		}
+		top = previous
+	}
+	return max(top, 1)
+}
+
+// filterScrolledOut returns the entries that start above the top of the screen, or that the page does not have.
+func (p *terminalPage) filterScrolledOut(entries []*problemEntry, top int) []*problemEntry {
+	return xslices.Filter(entries, func(entry *problemEntry) bool { return p.entryPlaces[entry.number].start < top })
+}
+
+// startsWithFirst reports whether the list begins with the most urgent entry.
+func (e *ending) startsWithFirst() bool { return e.shown > 0 && e.entries[0] == e.urgent[0] }
 
 // shorten leaves out the least important part of the ending. It returns false if there is none left.
 func (e *ending) shorten() bool {
@@ -117,17 +164,12 @@ func (e *ending) listedEntries() []*problemEntry {
 	return listed
 }
 
-// isFirstEntryOnScreen reports whether the first entry can still be seen once further rows have been drawn.
-func (p *terminalPage) isFirstEntryOnScreen(furtherRows int) bool {
-	return p.firstEntryRow > 0 && p.RowCount(p.Width())-p.firstEntryRow+furtherRows <= screenRows
-}
-
 // measureEnding returns how many rows the ending takes.
 func (p *terminalPage) measureEnding(report Report, e ending) int {
 	draft := *p
 	draft.Canvas = terminal.NewCanvas(p.term)
 	draft.drawEndingAs(report, e)
-	return draft.RowCount(draft.Width())
+	return draft.RowCount(p.screenColumns)
 }
 
 func (p *terminalPage) drawEndingAs(report Report, e ending) {
@@ -150,9 +192,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	for _, limit := range describeVerdictWarnings(report) {
 		p.drawVerdictLimit(limit)
 	}
-	if !report.options.ShowsOnlyProblems {
-		p.drawReminders(report)
-	}
+	p.drawUnchecked(report)
 	if report.Verdict == runner.VerdictNothingChecked && len(report.undecided) == 0 {
 		p.drawHowToCheckSomething(report)
 		p.drawRemoteExamples()
@@ -241,8 +281,11 @@ func (p *terminalPage) drawStartHere(e ending) {
 	}
 
 	title := []terminal.Span{boldSpan("START HERE")}
-	if len(listed) < len(e.entries) {
-		count := fmt.Sprintf("%d of %d", len(listed), len(e.entries))
+	if !e.startsWithFirst() { // A page of changes may have the first entry on the screen, and lack later ones.
+		title[0] = boldSpan("ALSO TO FIX")
+	}
+	if len(listed) < len(e.urgent) {
+		count := fmt.Sprintf("%d of %d", len(listed), len(e.urgent))
 		if len(listed) > 1 && listed[len(listed)-1].number == len(listed) {
 			count = "the first " + count
 		}
@@ -250,9 +293,9 @@ func (p *terminalPage) drawStartHere(e ending) {
 	}
 	p.WriteParagraph(0, 2, title...)
 
-	for i, entry := range listed {
+	for _, entry := range listed {
 		p.drawMarked(headlineIndent, p.summarizeEntry(entry), numberSpan(entry), spaced(statusSymbol(entry.status)))
-		if i == 0 && e.showsAdvice {
+		if entry == e.urgent[0] && e.showsAdvice {
 			p.drawFirstFix(entry, e.showsCommands)
 		}
 	}
@@ -293,7 +336,7 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 	}
 
 	p.drawFixBlocks(labelFix, summarizeFix(blocks))
-	if len(lines) > 0 && p.firstEntryRow > 0 {
+	if _, isOnPage := p.entryPlaces[entry.number]; isOnPage && len(lines) > 0 {
 		what := "changes"
 		if slices.ContainsFunc(blocks, fixtext.Block.HasCommands) {
 			what = "commands"

@@ -24,6 +24,9 @@ const (
 	labelWidth = len(labelExpected + " ")
 )
 
+// An entryPlace says where an entry stands on a page, as offsets into the page's bytes.
+type entryPlace struct{ start, fixStart, end int }
+
 // drawSection draws the section's title and all of its entries.
 func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	if len(entries) == 0 {
@@ -41,14 +44,17 @@ func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 		if i > 0 {
 			p.WriteNewline()
 		}
-		if entry.number == 1 && entry.omittedHead == nil {
-			p.firstEntryRow = p.RowCount(p.Width())
-		}
 
+		place := entryPlace{start: len(p.Bytes())}
 		if entry.isUpgradeStep() {
-			p.drawUpgradeStep(entry)
+			place.fixStart = p.drawUpgradeStep(entry)
 		} else {
-			p.drawEntry(entry)
+			place.fixStart = p.drawEntry(entry)
+		}
+		place.end = len(p.Bytes())
+
+		if entry.omittedHead == nil {
+			p.entryPlaces[entry.number] = place
 		}
 	}
 }
@@ -62,18 +68,22 @@ func numberSpan(entry *problemEntry) terminal.Span {
 func checkSpan(text, check string) terminal.Span { return dimSpan(checkTag(text, check)) }
 
 // drawUpgradeStep draws an item of the upgrade's checklist. All steps matter for the same reason, so none repeats it.
-func (p *terminalPage) drawUpgradeStep(entry *problemEntry) {
+// It returns the offset of the fix.
+func (p *terminalPage) drawUpgradeStep(entry *problemEntry) (fixStart int) {
 	danger := terminal.Span{Text: " " + entry.dangerMark(), Style: terminal.StyleRed}
 	p.WriteParagraph(0, entryIndent, numberSpan(entry), danger, boldSpan(" "+p.lineText(entry.lines[0])))
 	for _, line := range entry.lines[1:] {
 		p.WriteParagraph(entryIndent, entryIndent, boldSpan(p.lineText(line)))
 	}
+
+	fixStart = len(p.Bytes())
 	p.drawFix("[ ]", p.remediesOnScreen(entry))
+	return fixStart
 }
 
 // drawEntry draws a problem with its targets, evidence and fix. A warning that stands beside problems has only its
-// messages, unless it stops an installation.
-func (p *terminalPage) drawEntry(entry *problemEntry) {
+// messages, unless it stops an installation. It returns the offset of the fix.
+func (p *terminalPage) drawEntry(entry *problemEntry) (fixStart int) {
 	isShort := entry.status == checks.Warn && p.focusesOnProblems && !p.stopsInstallation(entry)
 	if !p.isVerbose && entry.hasSingleCheck() && (isShort || entry.resultCount() > maxNamesInList) {
 		entry = entry.withLines(summarizeLocalFaults(entry.lines))
@@ -86,13 +96,30 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 	}
 	if isShort {
 		p.hidesFixesOfWarnings = true
-		return
+		return len(p.Bytes())
 	}
 
 	p.drawRows(entryIndent, entry.keepLinesWhole(p.detailRows(entry)))
-	p.drawFix(labelFix, p.shownEdits.showOnce(entry.number, p.remediesOnScreen(entry)))
+
+	fixStart = len(p.Bytes())
+	p.drawFixOnce(entry)
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
+	}
+	return fixStart
+}
+
+// drawFixOnce draws the entry's fix, and refers to the earlier entries for the steps that they have.
+func (p *terminalPage) drawFixOnce(entry *problemEntry) {
+	if p.repeatsFixes {
+		p.drawFix(labelFix, p.remediesOnScreen(entry))
+		return
+	}
+
+	blocks, omitted := p.printedFixes.arrangeOnce(p.describer, entry.number, p.remediesOnScreen(entry), p.limit(maxItemsPerEntry))
+	p.drawFixBlocks(labelFix, blocks)
+	if omitted > 0 {
+		p.drawOmittedCount(entryIndent+labelWidth, omitted)
 	}
 }
 

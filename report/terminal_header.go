@@ -5,33 +5,49 @@ package report
 import (
 	"fmt"
 	"slices"
-	"strings"
 
-	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 
-// drawHeader draws the version of carbonio-check and the facts about the platform.
+// drawHeader draws the version of carbonio-check, the node on which it ran, and the facts about the run.
 func (p *terminalPage) drawHeader(report Report) {
 	title := "carbonio-check " + p.run.Tool
-	if len(p.run.Vantages) == 1 && !p.run.isRemote() {
+	switch {
+	case p.run.isRemote():
+		title += "  remote run"
+	case len(p.run.Vantages) == 1:
 		title += "  " + p.run.Vantages[0].Node
 	}
+	p.WriteParagraph(0, 2, boldSpan(title))
 
-	spans := []terminal.Span{boldSpan(title)}
-	for _, fact := range headerFacts(report) {
-		spans = append(spans, terminal.Span{Text: "  " + fact, Whole: p.TextWidth(fact) < p.Width()/2})
+	rows := p.headerRowsOnScreen(report)
+	width := 0
+	for _, row := range rows {
+		width = max(width, len(row.Label)+len("  "))
 	}
-	origin := dimSpan("  " + describeTopologyOrigin(p.run))
-	origin.Whole = p.TextWidth(origin.Text) <= p.Width()
-	p.WriteParagraph(0, 2, append(spans, origin)...)
 
-	// During an outage, the premises matter only if a problem rests on them.
+	for _, row := range rows {
+		label := terminal.Span{Text: fmt.Sprintf("%-*s", width, row.Label), Style: terminal.StyleDim, Whole: true}
+		if row.Label == labelConfig { // A long path would start a line of its own.
+			p.WriteLine(2, label, plainSpan(row.Value))
+		} else {
+			p.WriteParagraph(2, min(2+width, p.Width()*2/5), label, plainSpan(row.Value))
+		}
+	}
+}
+
+// headerRowsOnScreen returns the rows of the header. Beside problems it leaves out the unknown premises, and during an
+// outage all premises, unless a problem rests on them.
+func (p *terminalPage) headerRowsOnScreen(report Report) []headerRow {
+	rows := headerRows(report)
+	if !p.focusesOnProblems {
+		return rows
+	}
+
 	restsOnPremises := func(result Result) bool { return result.hasPremises && result.IsProblem() }
-	if !p.focusesOnProblems || report.overview().counts.outages == 0 || slices.ContainsFunc(report.Findings, restsOnPremises) {
-		p.drawPremises()
-	}
+	showsPremises := report.overview().counts.outages == 0 || slices.ContainsFunc(report.Findings, restsOnPremises)
+	return xslices.Filter(rows, func(row headerRow) bool { return !row.isPremise || showsPremises && !row.isUnknown })
 }
 
 func (p *terminalPage) drawNotes() {
@@ -57,19 +73,4 @@ func (p *terminalPage) drawNotes() {
 
 func (p *terminalPage) drawNote(note string) {
 	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
-}
-
-// drawPremises draws a line for each premise.
-func (p *terminalPage) drawPremises() {
-	const nameWidth = len(premise.PublicAddress) + len("  ")
-
-	for _, fact := range p.run.Premises {
-		// A name is unknown only if the hostname has no domain, which is among the problems.
-		if fact.Value == "" && fact.Name != premise.PublicAddress && p.focusesOnProblems {
-			continue
-		}
-
-		name := string(fact.Name) + strings.Repeat(" ", max(nameWidth-len(fact.Name), 1))
-		p.WriteParagraph(2, 4, terminal.Span{Text: name, Style: terminal.StyleDim, Whole: true}, plainSpan(describePremise(fact)))
-	}
 }

@@ -48,9 +48,13 @@ type terminalPage struct {
 	hasOmissions bool
 	// hidesFixesOfWarnings is set once a warning has been drawn without its fix.
 	hidesFixesOfWarnings bool
-	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not have that entry.
-	firstEntryRow int
-	shownEdits    shownEdits
+	// screenColumns is the terminal's own width, which may exceed the page's.
+	screenColumns int
+	// entryPlaces has the place of each entry that the page has drawn with its head, by its number.
+	entryPlaces  map[int]entryPlace
+	printedFixes printedFixes
+	// repeatsFixes gives each entry its whole fix, even if an earlier entry has the same.
+	repeatsFixes bool
 	// offer is nil unless the ending says how to apply the fixes.
 	offer *fixOffer
 	// hasCommands is set once a fix has shown commands.
@@ -58,12 +62,14 @@ type terminalPage struct {
 }
 
 func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
+	screenColumns := terminal.NewCanvas(term).Width()
 	term.Width = min(term.Width, maxPageWidth)
 	page := &terminalPage{
-		Canvas:     terminal.NewCanvas(term),
-		describer:  newDescriber(report),
-		term:       term,
-		shownEdits: shownEdits{},
+		Canvas:        terminal.NewCanvas(term),
+		describer:     newDescriber(report),
+		term:          term,
+		screenColumns: screenColumns,
+		entryPlaces:   map[int]entryPlace{},
 	}
 	if !report.hasReachedNoNode() {
 		page.typedNames = report.typedNames()
@@ -125,7 +131,7 @@ func (p *terminalPage) drawDetails(report Report) {
 		p.drawResults(report)
 	}
 
-	// The ending does not repeat a single entry, so that must stand last.
+	// A single entry stands last, so that it stays on the screen and the ending need not repeat it.
 	if len(report.overview().entries()) == 1 {
 		p.drawAppendices(report)
 		p.drawEntries(report)

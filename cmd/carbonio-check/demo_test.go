@@ -17,7 +17,7 @@ func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)PROBLE
 
 func TestSlowDemos(t *testing.T) {
 	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "PROBLEMS")
-	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed\s+Carbonio 26\.6 .*PROBLEMS\n 1\. . [^[]*\[kafka\.brokers\].*^NOT READY`)
+	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)Carbonio [^\n]*26\.6 [^\n]*, installed$.*PROBLEMS\n 1\. . [^[]*\[kafka\.brokers\].*^NOT READY`)
 }
 
 func TestDemoSaysOnceThatItIsSimulated(t *testing.T) {

@@ -55,11 +55,11 @@ func TestExampleConfigurations(t *testing.T) {
 
 // Each example inventory passes the inventory checks without a warning, and is named after its scenario.
 func TestExampleInventories(t *testing.T) {
-	for name, scenario := range map[string]string{"single-server": "single-server", "multi-server": "multi-server", "ha": "HA"} {
+	for name, scenario := range map[string]string{"single-server": "single server", "multi-server": "multi-server", "ha": "HA"} {
 		path := filepath.Join(repositoryRoot, "docs/inventories", name)
 		screen, err := runForOutput(t, "inventory", "-i", path, "--phase", "preinstall", "--fail-on", "warn")
 		assert.NoError(t, err, screen)
-		assert.Contains(t, screen, "  "+scenario+"  ")
+		assert.Regexp(t, "platform +"+scenario, screen)
 	}
 }
 

@@ -173,7 +173,19 @@ func TestTheScreenShowsOneHostsFixForEachNode(t *testing.T) {
 	recording := judgeRecording(t, "stock")
 
 	assert.Equal(t, len(recording.hosts), strings.Count(recording.screen, "case $(cut "))
-	assert.Contains(t, recording.screen, "above also corrects this.")
+	assert.Contains(t, recording.screen, "See the fixes for numbers 2 and 3 above.")
+}
+
+// system.hostname and the fix of /etc/hosts both rename the machines.
+func TestTheScreenRenamesEachNodeOnce(t *testing.T) {
+	var page strings.Builder
+	root := newRootCommand(assembleSuite(t))
+	root.SetArgs(append([]string{"judge"}, extractRecording(t, "stock")...))
+	root.SetOut(&page)
+	require.ErrorAs(t, root.ExecuteContext(t.Context()), new(app.ExitStatus))
+
+	entries, _, _ := strings.Cut(page.String(), "START HERE")
+	assert.Equal(t, 5, strings.Count(entries, "hostnamectl set-hostname"))
 }
 
 // The inventory also lists backup1, a stock machine, in [backup].

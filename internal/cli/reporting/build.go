@@ -8,7 +8,6 @@ import (
 	"carbonio-check/checks/upgrade"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/diagnosis/preinstall"
-	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -77,7 +76,7 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 		Notes:       slices.Concat(record.Notes, scope.Notes, record.UnknownMaintenanceNodeNotes()),
 	}
 
-	run.IsScenarioGuessed = soleserver.IsScenarioGuessed(scope, scope.Self().Node)
+	run.PeerOrigin = preinstall.FindPeerOrigin(scope)
 
 	if !scope.Upgrade.IsZero() {
 		run.Upgrade = scope.Upgrade.String()
