@@ -23,5 +23,5 @@ func (s loginStreak) withHeadline(finding checks.Finding) checks.Finding {
 	case s.Component == platform.ComponentMTA:
 		return headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")
 	}
-	return headline.Mark(finding, "logins of mail clients fail", "mail clients can log in again")
+	return headline.Mark(finding, s.Noun()+"s fail", s.Noun()+"s work again")
 }

@@ -60,7 +60,7 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 	if len(faulty) < len(data.Handlers) {
 		finding = clientsCheck.Warn(result, target, "nginx can use only %d of its %d route lookup handlers",
 			len(data.Handlers)-len(faulty), len(data.Handlers))
-		finding = headline.Mark(finding, "nginx has lost a route lookup handler", "nginx has its lookup handlers again")
+		finding = headline.Mark(finding, "nginx cannot use a mailstore for logins", "nginx can use all mailstores again")
 		finding.MayBeConsequence = true
 
 		// nginx tries the next handler only if it gets no connection (ngx_zm_lookup.c).

@@ -65,9 +65,11 @@ var knownModules = map[string]moduleDescription{
 }
 
 func findModule(name string) (description moduleDescription, isKnown bool) {
-	description, isKnown = knownModules[strings.ToLower(strings.ReplaceAll(name, " ", ""))]
+	description, isKnown = knownModules[moduleKey(name)]
 	return description, isKnown
 }
+
+func moduleKey(name string) string { return strings.ToLower(strings.ReplaceAll(name, " ", "")) }
 
 func isAlwaysInUse(context.Context, checks.Host, string) (bool, error) { return true, nil }
 
@@ -265,6 +267,10 @@ func judgeStoppedModule(
 	default:
 		finding = modulesCheck.Fail(result, target, "the %s module of Carbonio Advanced is not running on %s", module.Name, node)
 	}
+
+	// The module is known, so its key is our own word.
+	name := "Advanced's " + moduleKey(module.Name) + " module"
+	finding = headline.Mark(finding, name+" is down", name+" runs again")
 
 	if description.detailedFinding != nil {
 		finding = finding.CausedBy(description.detailedFinding(node))

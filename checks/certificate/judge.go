@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/issuer"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
@@ -169,8 +170,9 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	remedy := checks.Fixf("Find the key that was used for the certificate request. If the key is correct, both commands print the same output.").
 		InspectHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
-	return keyCheck.Fail(result, certFile, "the private key %s does not match %s", keyFile, certFile).
+	finding := keyCheck.Fail(result, certFile, "the private key %s does not match %s", keyFile, certFile).
 		WithRemedy(remedy)
+	return headline.Mark(finding, "certificate and key do not match", "certificate and key match now")
 }
 
 // judgeAccessDenial returns the finding for a file that the user zextras cannot read.
@@ -227,15 +229,17 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		return chainCheck.Unknown(result, certFile, "Carbonio's internal CA certificate cannot be read").
 			CausedBy(pemCheck.Ref(carbonioCAPath))
 	case untrusted && data.MissingIssuer != "":
-		return chainCheck.Fail(result, certFile, "a CA certificate is missing from %s", chainFile).
+		finding := chainCheck.Fail(result, certFile, "a CA certificate is missing from %s", chainFile).
 			WithEvidence("missing", "%s", data.MissingIssuer)
+		return headline.Mark(finding, "certificate chain lacks a CA", "certificate chain is complete now")
 	case untrusted && slices.ContainsFunc(data.Members, chainCertAlgorithms.hasUnknownSignature):
 		return chainCheck.Unknown(result, certFile,
 			"%s has a signature that carbonio-check cannot verify, such as RSA-PSS with an unusual salt length", chainFile).
 			WithRemedy(checks.Fixf("Verify the chain with OpenSSL.").
 				InspectHere("openssl verify -CAfile %s %s", chainFile, certFile))
 	case untrusted:
-		return chainCheck.Fail(result, certFile, "clients will not trust %s", certFile).Got("%s", data.Leaf.Untrusted)
+		finding := chainCheck.Fail(result, certFile, "clients will not trust %s", certFile).Got("%s", data.Leaf.Untrusted)
+		return headline.Mark(finding, "clients will not trust the certificate", "the certificate is trusted now")
 	case data.Disordered:
 		return chainCheck.Warn(result, certFile,
 			"the certificates in %s are in the wrong order, so strict clients reject them", chainFile).

@@ -45,6 +45,7 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 	problem := mailProblem{
 		key:        hop.key(),
 		text:       checks.Textf("%s failed %s", hop.name(), attempts),
+		summary:    hop.summary(),
 		remedy:     hop.remedy(j.scope, j.mta),
 		causes:     hop.causes(j.scope, j.mta),
 		faults:     hop.faults(j.scope),
@@ -113,6 +114,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),
+		summary: "Postfix refuses incoming mail",
 		remedy:  failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
 		causes:  j.causesOfRefusal(failures),
 		effects: incomingMail.brokenAt(j.mta, "Postfix refuses external mail"),
@@ -154,10 +156,11 @@ func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRe
 
 func (j trafficJudge) describeRefusedSubmissions(failures failureStreak) mailProblem {
 	return mailProblem{
-		key:    string(failures.Route),
-		text:   checks.Textf("Postfix refused the last %s that users sent from mail clients", checks.CountOf(failures.Subjects, "message")),
-		remedy: failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
-		causes: j.causesOfRefusal(failures),
+		key:     string(failures.Route),
+		text:    checks.Textf("Postfix refused the last %s that users sent from mail clients", checks.CountOf(failures.Subjects, "message")),
+		summary: "Postfix refuses mail from mail clients",
+		remedy:  failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
+		causes:  j.causesOfRefusal(failures),
 		effects: slices.Concat(
 			mailServices{userservice.MailClients}.brokenAt(j.mta, "Postfix refuses their mail"),
 			outgoingMail.degraded("Postfix refuses the mail of mail clients")),
@@ -178,6 +181,7 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("%s stopped the last %s %s", culprit, checks.CountOf(failures.Subjects, "message"), origin),
+		summary: "a filter or rule stops new mail",
 		remedy:  failures.stoppedMailRemedy(apply.On(j.scope, j.mta)).OnNode(j.mta),
 		effects: services.brokenAt(j.mta, "a filter or a rule stopped the latest messages"),
 	}
@@ -186,6 +190,7 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	}
 	if failures.IsHeld {
 		problem.key = holdQueueName
+		problem.summary = "Postfix puts new mail on hold"
 		problem.text = checks.Textf("Postfix has put the last %s %s on hold", checks.CountOf(failures.Subjects, "message"), origin)
 	}
 	return problem

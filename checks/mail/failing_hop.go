@@ -38,6 +38,14 @@ func (h failingHop) name() string {
 	return strings.TrimSpace(string(h.role) + " " + h.Hop.Endpoint())
 }
 
+// summary returns the failure in the words of a headline, or "" if the hop is no server that they can name.
+func (h failingHop) summary() string {
+	if h.role != roleMailstore && h.role != roleFilter && h.role != roleRelay {
+		return ""
+	}
+	return "delivery to " + string(h.role) + " fails"
+}
+
 func (h failingHop) isOpenDKIM() bool { return h.role == roleFilter && h.IsOfOpenDKIM(h.reason) }
 
 // describeStoppedFilter returns why mail does not pass the hop, which is a filter.

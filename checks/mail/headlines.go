@@ -8,8 +8,13 @@ import (
 	"carbonio-check/internal/model/userservice"
 )
 
-// withHeadline returns the finding with a headline that says which mail the problem harms, if it harms any.
+// withHeadline returns the finding with a headline that names the fault, or else says which mail the problem harms, if it harms any.
 func (p mailProblem) withHeadline(finding checks.Finding) checks.Finding {
+	// A warning may concern only a part of the mail, or a fault that has been repaired.
+	if p.summary != "" && p.isFailure() {
+		return headline.Mark(finding, p.summary, "mail is delivered again")
+	}
+
 	// The worst effect decides.
 	for _, state := range []userservice.State{userservice.Broken, userservice.Degraded} {
 		harms := func(service userservice.Service) bool {

@@ -118,6 +118,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 			status: checks.Fail,
 			text: checks.Textf(
 				"no mail can be sent to the Internet because other mail servers are unreachable on port 25 (%s)", waiting),
+			summary: "mail cannot leave on port 25",
 			remedy:  blockedPort25Remedy(apply.On(q.scope, q.mta)),
 			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
 			key:     string(postfixlog.RouteInternet),
@@ -127,6 +128,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 		return []mailProblem{{
 			status:  checks.Fail,
 			text:    checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
+			summary: "mail cannot leave because DNS fails",
 			remedy:  brokenResolverRemedy,
 			causes:  brokenResolverCauses(q.mta),
 			key:     string(postfixlog.RouteInternet),
@@ -331,6 +333,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		problem.status = checks.Fail
 		problem.text = checks.Textf("%s is not accepting mail, and %s (%s)",
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
+		problem.summary = hop.summary()
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.faults = hop.faults(q.scope)
 		problem.isFromLatestAttempts = !isStalled

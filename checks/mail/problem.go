@@ -25,6 +25,8 @@ type mailProblem struct {
 	causes  []checks.FindingRef
 	faults  []fault.Fault
 	effects []userservice.Effect
+	// summary names the fault in the headline of a failure. Without it, the headline says only which mail is harmed.
+	summary string
 	// failures are the attempts in the log that show the problem.
 	failures mark.Attempts
 	// errorLines is what the failing program has logged.

@@ -260,6 +260,7 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 		finding = mailstoreCheck.Fail(result, target, "the message store on %s is mounted read-only, %s", node, consequence).
 			WithRemedy(checks.Fixf("Look for a disk error in the kernel log. If there is none, mount %s read-write.", data.ReadOnlyMount).
 				InspectHere("findmnt %s\njournalctl -k -p err -n 20", data.ReadOnlyMount))
+		finding = headline.Mark(finding, "the message store is mounted read-only", "the message store is writable again")
 	case data.IsPartlyClosed:
 		return mailstoreCheck.Warn(result, target, "the user zextras cannot write to some mailboxes in %s on %s", closed, node).
 			WithRemedy(closedStoreRemedy(data)).
@@ -267,6 +268,7 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 	default:
 		finding = mailstoreCheck.Fail(result, target, "the user zextras cannot write to %s on %s, %s", closed, node, consequence).
 			WithRemedy(closedStoreRemedy(data))
+		finding = headline.Mark(finding, "the message store is not writable", "the message store is writable again")
 	}
 
 	const evidence = "the mailbox cannot save messages"

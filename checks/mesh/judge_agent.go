@@ -43,6 +43,7 @@ func (s meshState) judgeAgent(witnesses []meshState) (finding checks.Finding, un
 			Want("a response").
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
 			WithRemedy(checks.Fixf("Restart the unresponsive Consul agent.").RunHere("%s\n%s", restartAgentCommand, agentLogCommand))
+		finding = headline.Mark(finding, "Consul does not respond", "Consul responds again")
 		finding.Units = []string{programs.Consul.Unit}
 		return fault.MarkIfHung(finding, node, s.Contact, serverRPCPort, gossipPort), "the Consul agent is not responding"
 
@@ -179,6 +180,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent cannot reach a majority of the Consul servers")
 	}
 
+	finding = headline.Mark(finding, "Consul is cut off from its servers", "Consul reaches its servers again")
 	finding = finding.CausedBy(certificateCheck.Ref(s.Vantage), checks.CertificateExpiryRef(consulCAPath))
 
 	self := s.preferredMemberOfNode(s.Vantage)
@@ -228,11 +230,12 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 			Then(backUpBeforeSetupAdvice)
 	}
 
-	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster because it has the same node ID as %s",
+	finding := agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster because it has the same node ID as %s",
 		s.nodeOfMember(s.nodeIDConflict.Member)).
 		Got("a conflicting node ID").
 		Want("a unique node ID").
 		WithRemedy(remedy)
+	return headline.Mark(finding, "Consul has another node's ID", "Consul has its own node ID now")
 }
 
 // findingsWithoutAgent returns the findings of the checks that cannot be judged because the agent is unusable.

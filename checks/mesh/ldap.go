@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
@@ -78,10 +79,11 @@ func judgeLDAPServerEntry(result checks.ProbeResult[consulDaemonMode, []string])
 		return ldapServerEntryCheck.Pass(result, node,
 			"%s is a Consul client agent, and LDAP does not list it as a server", node)
 	case !isListed:
-		return ldapServerEntryCheck.Fail(result, node,
+		finding := ldapServerEntryCheck.Fail(result, node,
 			"LDAP does not list %s as a Consul server, so service-discover will fail at its next start", node).
 			Got("zimbraServiceEnabled: %s", enabledText).
 			Want("zimbraServiceEnabled: service-discover")
+		return headline.Mark(finding, "LDAP does not list this Consul server", "LDAP lists this Consul server now")
 	}
 	return ldapServerEntryCheck.Pass(result, node, "LDAP lists %s as a Consul server", node)
 }

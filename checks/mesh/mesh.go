@@ -336,7 +336,7 @@ var adminTokenCheck = &checks.Check{
 var ldapServerEntryCheck = &checks.Check{
 	ID:       checks.MeshLDAPID,
 	Title:    "The node's LDAP entry matches its role in Consul",
-	Headline: checks.Headline{Problem: "Consul will fail at next start", Repair: "Consul can start again"},
+	Headline: checks.Headline{Problem: "the node's Consul role in LDAP is wrong", Repair: "the Consul role in LDAP is right now"},
 	Why: "If a node's LDAP entry does not match its role in Consul, its Consul agent fails to start after the next reboot. " +
 		"The entry must list service-discover on a Consul server, and must not list it on any " +
 		"other node. Setting up a second LDAP master is known to remove service-discover from the entry.",

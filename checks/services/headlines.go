@@ -29,6 +29,14 @@ func (s serviceStatus) withHeadline(finding checks.Finding) checks.Finding {
 	return headline.Unit(s.Unit).Mark(finding, cmp.Or(shortProblems[s.problem], s.problem), "runs again")
 }
 
+// withObstacleHeadline returns the finding on a unit that cannot start, with a headline that names the obstacle, if that is known.
+func withObstacleHeadline(finding checks.Finding, unit, obstacle string) checks.Finding {
+	if obstacle == "" {
+		return headline.Unit(unit).Mark(finding, "cannot start", "runs again")
+	}
+	return headline.Unit(unit).Mark(finding, "cannot start: "+obstacle, "runs again")
+}
+
 // withNodeWideHeadline returns the finding on the services that are down together with its headline.
 func withNodeWideHeadline(finding checks.Finding, running []serviceStatus) checks.Finding {
 	if len(withoutHAProxy(running)) == 0 {
@@ -63,7 +71,10 @@ func withHealthHeadline(finding checks.Finding, result healthResult) checks.Find
 	return name.Mark(finding, "fails its health check", "is healthy again")
 }
 
+var portProblems = map[peer.State]string{peer.Refused: "is not listening", peer.AcceptsButSilent: "does not respond"}
+
 // withPortHeadline returns the failure of a port with a headline that names the unit that owns it, if that is known.
-func withPortHeadline(finding checks.Finding, unit string, port int) checks.Finding {
-	return headline.Unit(unit).Mark(finding, fmt.Sprintf("fails on port %d", port), fmt.Sprintf("responds on port %d again", port))
+func withPortHeadline(finding checks.Finding, unit string, port int, state peer.State) checks.Finding {
+	problem := cmp.Or(portProblems[state], "fails")
+	return headline.Unit(unit).Mark(finding, fmt.Sprintf("%s on port %d", problem, port), fmt.Sprintf("responds on port %d again", port))
 }

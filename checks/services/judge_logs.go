@@ -138,7 +138,7 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 
 	switch {
 	case signature.stops != "" && (!isObserved || service.state != runStateRunning):
-		finding = headline.Unit(signature.stops).Mark(finding, "cannot start", "runs again")
+		finding = withObstacleHeadline(finding, signature.stops, signature.obstacle)
 		finding.Units, finding.ExplainsUnits = []string{signature.stops}, true
 	case j.hangingUp[checks.UnitRef(signature.makesHangUp, node)]:
 		finding.Units, finding.ExplainsUnits = []string{signature.makesHangUp}, true

@@ -119,6 +119,7 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 				Got("not installed").
 				Want("%s", packageName).
 				WithRemedy(remedy)
+			finding = headline.Mark(finding, packageName+" is not installed", packageName+" is installed now")
 			findings = append(findings, finding)
 
 		case !node.Has(component) && isInstalled:

@@ -186,7 +186,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding.Units = []string{unit}
 	}
 	finding = fault.MarkIfHung(finding, result.Vantage, contact, protocol.Port)
-	finding = withPortHeadline(finding, unit, protocol.Port)
+	finding = withPortHeadline(finding, unit, protocol.Port, contact.State)
 	finding.ErrorLines = reply.ErrorLines.Shown()
 
 	remedy = remedy.InspectHere("ss -ltnp 'sport = :%d'", protocol.Port)

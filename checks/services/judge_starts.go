@@ -26,32 +26,38 @@ var waitRemedy = checks.Fixf("Wait a few minutes, and check again. If nothing ch
 // A knownError explains an error of a start that needs a fix of its own.
 type knownError struct {
 	meaning string
-	remedy  checks.Remedy
+	// obstacle is the meaning in the few words of a headline.
+	obstacle string
+	remedy   checks.Remedy
 }
 
 // knownErrors only explain: any other error is found and shown too. The mailbox's fixes follow mypasswd.sh and
 // certmgr.pl in carbonio-core-utils.
 var knownErrors = map[runstate.StartError]knownError{
 	runstate.WrongDatabasePassword: {
-		meaning: "MariaDB rejects its password, zimbra_mysql_password",
+		meaning:  "MariaDB rejects its password, zimbra_mysql_password",
+		obstacle: "wrong MariaDB password",
 		remedy: checks.Fixf("If zimbra_mysql_password was changed in localconfig.xml by mistake, restore it. Otherwise set a new "+
 			"password in both MariaDB and localconfig.xml with this command.").
 			RunHere("%s", fix.AsZextras(`zmmypasswd "$(openssl rand -hex 16)"`)),
 	},
 	runstate.WrongKeystorePassword: {
-		meaning: "it cannot open its keystore with mailboxd_keystore_password",
+		meaning:  "it cannot open its keystore with mailboxd_keystore_password",
+		obstacle: "unreadable keystore",
 		remedy: checks.Fixf("Restore mailboxd_keystore_password in localconfig.xml. If that password is lost or the keystore is "+
 			"damaged, rename the keystore and deploy the current certificate again with zmcertmgr, which creates a new keystore. "+
 			"This command shows its path.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig mailboxd_keystore")),
 	},
 	runstate.ChangedNodeID: {
-		meaning: "its node.id differs from the one in its data",
+		meaning:  "its node.id differs from the one in its data",
+		obstacle: "wrong node ID",
 		remedy: checks.Fixf("Set node.id in /opt/kafka/config/server.properties to the stored ID, unless the data was copied from another broker. " +
 			"Do not remove the data, although the log suggests it."),
 	},
 	runstate.DamagedCheckpoint: {
-		meaning: "a checkpoint file is damaged",
+		meaning:  "a checkpoint file is damaged",
+		obstacle: "damaged checkpoint file",
 		remedy: checks.Fixf("Move the checkpoint file that the error names to root's home directory, and leave all other files. " +
 			"It holds no messages, and Kafka writes a new one."),
 	},

@@ -218,7 +218,16 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		// Between two crashes, systemd reports the unit as running.
 		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("a service that runs without failures")
 	}
-	finding = service.withHeadline(finding)
+
+	switch {
+	case hasKnownError:
+		finding = withObstacleHeadline(finding, service.Unit, known.obstacle)
+	case len(held) > 0:
+		finding = withObstacleHeadline(finding, service.Unit, fmt.Sprintf("port %d is taken", held[0].number))
+	default:
+		finding = service.withHeadline(finding)
+	}
+
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.Unit}
 	finding.ExplainsUnits = len(held) > 0 || hasKnownError

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
@@ -67,6 +68,7 @@ func (nodes servicesByNode) judgeRemovedRole(scope checks.Scope, result packages
 		Want("%s", packageName).
 		WithRemedy(reinstallRemedy(scope.Vantage(node).OS, role)).
 		CausedBy(checks.InstallationRef(node))
+	finding = headline.Mark(finding, packageName+" is not installed", packageName+" is installed now")
 	finding = fault.NoPackage.Of(string(role.Component), node).Mark(finding)
 	finding.ExplainsUnits = true
 	finding.Marks.Add(mark.FixStartsUnits)

@@ -359,7 +359,7 @@ var singletonCheck = &checks.Check{
 var configConsistencyCheck = &checks.Check{
 	ID:       "services.alike",
 	Title:    "Nodes with the same component have a consistent configuration",
-	Headline: checks.Headline{Problem: "Carbonio's settings differ", Repair: "Carbonio's settings match again"},
+	Headline: checks.Headline{Problem: "Carbonio settings differ between nodes", Repair: "Carbonio's settings match again"},
 	Why: "If settings differ between nodes, large messages or uploads can work on one node and fail after a " +
 		"failover to another. The check compares limits, networks, timeouts and other settings of MTAs, proxies " +
 		"and video servers. It ignores each node's own name, addresses and call ports.",

@@ -31,6 +31,8 @@ type logSignature struct {
 	event string
 	// stops is the unit that cannot start with this fault, if there is one.
 	stops string
+	// obstacle tells in a headline why that unit cannot start.
+	obstacle string
 	// makesHangUp is the unit that closes connections because of this fault, if there is one.
 	makesHangUp string
 	remedy      checks.Remedy
@@ -148,10 +150,11 @@ func (s logSignature) in(log logSource) logSignature {
 // The order matters, because a log line counts only for the first signature that it contains.
 var logSignatures = []logSignature{
 	{
-		log:     logSource{Unit: programs.Consul.Unit},
-		pattern: "refusing to rejoin cluster because server has been offline",
-		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
-		stops:   programs.Consul.Unit,
+		log:      logSource{Unit: programs.Consul.Unit},
+		pattern:  "refusing to rejoin cluster because server has been offline",
+		meaning:  "the Consul server was offline for too long and cannot rejoin the cluster automatically",
+		obstacle: "offline for too long",
+		stops:    programs.Consul.Unit,
 		remedy: checks.Fixf("If the Consul server is still down, rename server_metadata.json, which records when the server last ran. Then start the server.").
 			RunHere("%s", safecmd.Chain(
 				safecmd.MoveAside("/var/lib/service-discover/data/server_metadata.json"),
@@ -174,34 +177,38 @@ var logSignatures = []logSignature{
 		pattern:   "failed to connect to ldap",
 		needsLDAP: true,
 		meaning:   "the Consul agent cannot start because it cannot connect to LDAP",
+		obstacle:  "LDAP is unreachable",
 		stops:     programs.Consul.Unit,
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_url")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: programs.Consul.Unit},
-		pattern: "unable to query ldap: LDAP Result Code 49",
-		meaning: "the Consul agent cannot start because LDAP rejects this node's password",
-		stops:   programs.Consul.Unit,
+		log:      logSource{Unit: programs.Consul.Unit},
+		pattern:  "unable to query ldap: LDAP Result Code 49",
+		meaning:  "the Consul agent cannot start because LDAP rejects this node's password",
+		obstacle: "wrong LDAP password",
+		stops:    programs.Consul.Unit,
 		remedy: checks.Fixf("Compare the checksum of the password on this node with the checksum on the LDAP master.").
 			InspectHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: programs.Consul.Unit},
-		pattern: "server NOT present in ldap",
-		meaning: "the Consul agent cannot start because LDAP does not list this node as a Consul server",
-		stops:   programs.Consul.Unit,
+		log:      logSource{Unit: programs.Consul.Unit},
+		pattern:  "server NOT present in ldap",
+		meaning:  "the Consul agent cannot start because LDAP does not list this node as a Consul server",
+		obstacle: "wrong role in LDAP",
+		stops:    programs.Consul.Unit,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to add the node.").
 			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: programs.Consul.Unit},
-		pattern: "agent must NOT be present in ldap",
-		meaning: "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
-		stops:   programs.Consul.Unit,
+		log:      logSource{Unit: programs.Consul.Unit},
+		pattern:  "agent must NOT be present in ldap",
+		meaning:  "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
+		obstacle: "wrong role in LDAP",
+		stops:    programs.Consul.Unit,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to remove the node.").
 			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
@@ -219,10 +226,11 @@ var logSignatures = []logSignature{
 	lostBrokerTokenSignature.in(logSource{Unit: programs.Consul.Unit}),
 	lostBrokerTokenSignature.in(logSource{Unit: programs.Broker.Unit}),
 	{
-		log:     logSource{Unit: programs.Configd.Unit},
-		pattern: "libbsd.so.0",
-		meaning: "configd cannot start because the library libbsd is missing",
-		stops:   programs.Configd.Unit,
+		log:      logSource{Unit: programs.Configd.Unit},
+		pattern:  "libbsd.so.0",
+		meaning:  "configd cannot start because the library libbsd is missing",
+		obstacle: "libbsd is missing",
+		stops:    programs.Configd.Unit,
 		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
 		source: platform.SourceReleaseNotes.WithDetail("known issues"),
@@ -295,6 +303,7 @@ var logSignatures = []logSignature{
 		log:            logSource{Unit: programs.Patroni.Unit},
 		pattern:        "system ID mismatch",
 		meaning:        "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
+		obstacle:       "data of another cluster",
 		stops:          programs.Patroni.Unit,
 		hasForeignData: true,
 		source:         cite.Page(cite.PatroniCode, "patroni/ha.py", "system ID mismatch"),
@@ -303,6 +312,7 @@ var logSignatures = []logSignature{
 		log:           logSource{Unit: programs.Kafka.Unit},
 		pattern:       "No `meta.properties` found in",
 		meaning:       kafkaUnformattedMessage,
+		obstacle:      "no metadata file",
 		stops:         programs.Kafka.Unit,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
@@ -312,25 +322,28 @@ var logSignatures = []logSignature{
 		log:           logSource{Unit: programs.Kafka.Unit},
 		pattern:       "No readable meta.properties files found",
 		meaning:       kafkaUnformattedMessage,
+		obstacle:      "no metadata file",
 		stops:         programs.Kafka.Unit,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
 		source:        platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: programs.Kafka.Unit},
-		pattern: "in meta.properties. The broker is trying to join the wrong cluster",
-		meaning: kafkaWrongClusterMessage,
-		stops:   programs.Kafka.Unit,
-		remedy:  compareClusterIDsRemedy,
-		source:  platform.SourceKafkaDocs,
+		log:      logSource{Unit: programs.Kafka.Unit},
+		pattern:  "in meta.properties. The broker is trying to join the wrong cluster",
+		meaning:  kafkaWrongClusterMessage,
+		obstacle: "wrong cluster ID",
+		stops:    programs.Kafka.Unit,
+		remedy:   compareClusterIDsRemedy,
+		source:   platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: programs.Kafka.Unit},
-		pattern: "Invalid cluster.id in",
-		meaning: kafkaWrongClusterMessage,
-		stops:   programs.Kafka.Unit,
-		remedy:  compareClusterIDsRemedy,
-		source:  platform.SourceKafkaDocs,
+		log:      logSource{Unit: programs.Kafka.Unit},
+		pattern:  "Invalid cluster.id in",
+		meaning:  kafkaWrongClusterMessage,
+		obstacle: "wrong cluster ID",
+		stops:    programs.Kafka.Unit,
+		remedy:   compareClusterIDsRemedy,
+		source:   platform.SourceKafkaDocs,
 	},
 }

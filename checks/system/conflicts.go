@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -182,12 +183,14 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 
 		var evidence []string
 		finding := conflictingSoftwareCheck.Warn(basis, program.name, "%s is installed and may conflict with Carbonio", program.name)
+		finding = headline.Mark(finding, program.name+" may conflict with Carbonio", program.name+" no longer conflicts")
 		if len(packageNames) > 0 {
 			evidence = append(evidence, english.Named("the package", packageNames))
 		}
 		if len(processNames) > 0 {
 			evidence = append(evidence, "the "+english.ByCount(len(processNames), "process ", "processes ")+english.List(processNames))
 			finding = conflictingSoftwareCheck.Fail(basis, program.name, "%s is running and conflicts with Carbonio", program.name)
+			finding = headline.Mark(finding, program.name+" conflicts with Carbonio", program.name+" no longer conflicts")
 		}
 
 		findings = append(findings, finding.

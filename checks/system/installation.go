@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/remedy/safecmd"
@@ -331,5 +332,6 @@ func compareCarbonioEditions(input judgeInput) []checks.Finding {
 		"carbonio-advanced is missing on %s but installed on the other mailstores", strings.Join(withoutAdvanced, ", ")).
 		WithRemedy(remedy).
 		CausedBy(xslices.Map(withoutAdvanced, installationCheck.Ref)...)
+	finding = headline.Mark(finding, "carbonio-advanced is not installed", "carbonio-advanced is installed now")
 	return []checks.Finding{finding}
 }

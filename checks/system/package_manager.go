@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/cite"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
@@ -115,6 +116,7 @@ func (in judgeInput) judgePackageManager(result pernode.Result[packageManagerDat
 			Got("%s", multiline.Text(packages.FormatStates(data.Broken))).
 			Want("installed").
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
+		finding = headline.Mark(finding, "a package is only half installed", "all packages are fully installed")
 		return in.asPartOfInstallation(finding)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -67,6 +68,8 @@ func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) [
 			Want("a free port").
 			WithRemedy(port.listeners[0].stopRemedy()).
 			CausedBy(port.conflictingProgramRefs()...)
+		name := fmt.Sprintf("port %d", port.listeners[0].Port)
+		finding = headline.Mark(finding, name+" is already in use", name+" is free now")
 
 		if port.listeners[0].isPartOf(current) {
 			finding = finding.CausedBy(installLeftoversCheck.Ref(result.Vantage))

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -49,9 +50,10 @@ func reportChangedName(result pernode.Result[hostnameData], current string) chec
 		"records for that name. Then restart Carbonio.", serverName))
 
 	// The aliases make this failure the cause of whatever depends on the node's name or on its LDAP server.
-	return hostnameCheck.Fail(result, node, "the hostname is %s, but Carbonio was installed as %s", current, serverName).
+	finding := hostnameCheck.Fail(result, node, "the hostname is %s, but Carbonio was installed as %s", current, serverName).
 		Got("%s", current).
 		Want("%s (zimbra_server_hostname)", serverName).
 		WithRemedy(remedy).
 		WithAliases(checks.ServerNameRef(node), checks.HostsSelfRef(node), checks.LDAPReachableRef(node))
+	return headline.Mark(finding, "the hostname changed after installation", "the hostname is as installed again")
 }

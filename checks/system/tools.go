@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -197,7 +198,8 @@ func judgeMissingTool(result pernode.Result[[]toolData], name string) checks.Fin
 	if name == "perl" && result.Node.Phase == checks.Preinstall {
 		return requiredToolsCheck.Warn(result, name, "perl is not installed yet, but Carbonio's packages will install it")
 	}
-	return requiredToolsCheck.Fail(result, name, "%s is not installed", name)
+	finding := requiredToolsCheck.Fail(result, name, "%s is not installed", name)
+	return headline.Mark(finding, name+" is not installed", name+" is installed now")
 }
 
 func judgePythonVersion(result pernode.Result[[]toolData], python toolData) checks.Finding {

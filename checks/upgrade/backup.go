@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -88,13 +89,14 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 	}
 
 	tooLittle := formatSizeBelow(free, amount.Size(neededBytes))
-	return backupCheck.Fail(result, backupDir,
+	finding := backupCheck.Fail(result, backupDir,
 		"the upgrade backup on %s needs %s, but /bck has %s free", result.Vantage, amount.Size(neededBytes), tooLittle).
 		Got("%s", tooLittle).
 		Want("%s", amount.Size(neededBytes)).
 		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands " +
 			"show what is using the space.").
 			InspectHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail"))
+	return headline.Mark(finding, "too little disk space for the backup", "enough disk space for the backup")
 }
 
 // judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if no master ran the
@@ -135,6 +137,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	case newest.DumpedAt.IsZero():
 		finding = backupCheck.Warn(basis, target, "no LDAP dump was found in /bck or /tmp on the LDAP masters").
 			WithRemedy(remedy)
+		finding = headline.Mark(finding, "there is no LDAP dump", "there is a recent LDAP dump")
 
 	default:
 		finding = backupCheck.Warn(basis, target,
@@ -142,6 +145,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 			amount.AgeAbove(age, maxAge), amount.Period(maxAge)).
 			Got("a dump from %s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
 			WithRemedy(remedy)
+		finding = headline.Mark(finding, "the LDAP dump is too old", "there is a recent LDAP dump")
 	}
 	return []checks.Finding{finding}
 }

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -75,10 +77,13 @@ func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	case len(inProgress) > 0:
 		finding = clustersSettledCheck.Fail(basis, clustersTarget, "the upgrade must wait until the clusters have finished their pending work").
 			Got("%s", distinctMessages(inProgress))
+		pending := cmp.Or(inProgress[0].Marks.Headline(), inProgress[0].Check.Headline)
+		finding = headline.Mark(finding, pending.Problem, pending.Repair)
 	case len(failed) > 0:
 		finding = clustersSettledCheck.Fail(basis, clustersTarget, "the upgrade must wait because a cluster is degraded").
 			Got("%s", distinctMessages(failed)).
 			CausedBy(findingRefs(failed)...)
+		finding = headline.Mark(finding, "a cluster is degraded", "no cluster is degraded")
 	case len(unknown) > 0:
 		finding = clustersSettledCheck.Unknown(basis, clustersTarget, "could not check whether the clusters are stable").
 			Got("%s", distinctMessages(unknown)).
@@ -133,6 +138,7 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 
 	finding := clustersSettledCheck.Fail(basis, node, "a restart is not safe now, because %s", loss.Message).
 		WithRemedy(loss.Remedy)
+	finding = headline.Mark(finding, "a restart is not safe now", "a restart is safe again")
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {
 			finding = finding.CausedBy(other.Needs...).CausedBy(other.Check.Ref(other.Target))

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/mark"
@@ -95,4 +97,13 @@ func TestConcludeOnSingleServer(t *testing.T) {
 		got := concludeRestartReadiness(scope, findings, nil)
 		checkstest.Golden(t, "testdata/single-server.golden", checkstest.RenderInFull(got))
 	}
+}
+
+func TestPendingWorkLendsItsHeadline(t *testing.T) {
+	check := &checks.Check{ID: "mesh.pending", Headline: checks.Headline{Problem: "setup scripts have not run", Repair: "they have run"}}
+	pending := check.Warn(checks.Inferred(""), "svc1", "1 setup script is pending")
+
+	findings := judgeClustersSettled([]checks.Finding{pending})
+
+	assert.Equal(t, check.Headline, findings[0].Marks.Headline())
 }

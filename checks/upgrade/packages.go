@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -117,32 +118,36 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	var findings []checks.Finding
 	broken := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
 	if len(broken) > 0 {
-		findings = append(findings, packagesCheck.Fail(result, "half-installed",
+		finding := packagesCheck.Fail(result, "half-installed",
 			"an incomplete installation left %s half-installed on %s", listPackageNames(broken), node).
 			Got("%s", multiline.Text(packages.FormatStates(broken))).
 			WithRemedy(packages.FinishInstallationRemedy).
-			CausedBy(checks.InstallationRef(node)))
+			CausedBy(checks.InstallationRef(node))
+		findings = append(findings, headline.Mark(finding, "a package is only half installed", "all packages are fully installed"))
 	}
 
 	if held := xslices.Filter(data.HeldOrIncomplete, isHeldBackFromUpgrade); len(held) > 0 {
-		findings = append(findings, packagesCheck.Fail(result, "held",
+		finding := packagesCheck.Fail(result, "held",
 			"the upgrade will skip the held %s %s on %s",
 			english.ByCount(len(held), "package", "packages"), listPackageNames(held), node).
-			WithRemedy(packages.ReleaseRemedy(held)))
+			WithRemedy(packages.ReleaseRemedy(held))
+		findings = append(findings, headline.Mark(finding, "a held package will not be upgraded", "no package is held"))
 	}
 
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
-		findings = append(findings, packagesCheck.Fail(result, "locked",
+		finding := packagesCheck.Fail(result, "locked",
 			"the package manager on %s is in use by process %d (%s)", node, holder.PID, holder.Name).
-			WithRemedy(checks.Fixf("Wait until the package manager has finished.")))
+			WithRemedy(checks.Fixf("Wait until the package manager has finished."))
+		findings = append(findings, headline.Mark(finding, "the package manager is in use", "the package manager is free"))
 	}
 
 	if len(data.UnmergedConfigs) > 0 {
-		findings = append(findings, packagesCheck.Warn(result, "configuration files",
+		finding := packagesCheck.Warn(result, "configuration files",
 			"the last upgrade of %s left new configuration files that have not been merged", node).
 			Got("%s", multiline.Join(data.UnmergedConfigs)).
-			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
+			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs))
+		findings = append(findings, headline.Mark(finding, "new config files are not merged", "the config files are merged"))
 	}
 
 	switch {
@@ -150,9 +155,10 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 		findings = append(findings, packagesCheck.Unknown(result, "reboot",
 			"could not check whether %s needs a reboot because %s", node, data.RebootErr))
 	case data.RebootPending:
-		findings = append(findings, packagesCheck.Warn(result, "reboot",
+		finding := packagesCheck.Warn(result, "reboot",
 			"%s needs a reboot before the upgrade to finish applying earlier updates", node).
-			WithRemedy(rebootRemedy(scope)))
+			WithRemedy(rebootRemedy(scope))
+		findings = append(findings, headline.Mark(finding, "a reboot is needed before the upgrade", "no reboot is needed"))
 	}
 
 	if len(findings) == 0 {

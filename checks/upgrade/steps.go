@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/platform"
 )
@@ -120,12 +121,13 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 
 	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < support.PostgresVersion {
 		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(support.PostgresVersion)
-		findings = append(findings, manualStepsCheck.Fail(result, "PostgreSQL",
+		finding := manualStepsCheck.Fail(result, "PostgreSQL",
 			"%s runs PostgreSQL %s, but the Carbonio upgrade needs PostgreSQL %s", result.Vantage, running, needed).
 			Got("PostgreSQL %s", running).
 			Want("PostgreSQL %s", needed).
 			WithRemedy(upgradePostgresRemedy(scope.Vantage(result.Vantage).OS, running, needed)).
-			WithSources(platform.SourceReleaseNotes.WithDetail("25.3: PostgreSQL 12 is no longer supported")))
+			WithSources(platform.SourceReleaseNotes.WithDetail("25.3: PostgreSQL 12 is no longer supported"))
+		findings = append(findings, headline.Mark(finding, "PostgreSQL must be upgraded first", "PostgreSQL has the needed version"))
 	}
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {

@@ -258,7 +258,7 @@ var repositoriesCheck = &checks.Check{
 var runningOperationsCheck = &checks.Check{
 	ID:       "upgrade.operations",
 	Title:    "No Carbonio operations are running",
-	Headline: checks.Headline{Problem: "operations block the upgrade", Repair: "no operation blocks the upgrade"},
+	Headline: checks.Headline{Problem: "Carbonio operations are still running", Repair: "no operation blocks the upgrade"},
 	Why:      "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
 	Manual:   "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy: checks.Fixf("Wait until the following command lists no operations.").

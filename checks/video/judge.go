@@ -125,7 +125,8 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 	case mapping == "" && xnetip.IsPublic(node.Address):
 		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address, so it needs no NAT mapping", s.Vantage)
 	case mapping == "":
-		return s.publicAddressFailure("%s does not advertise a public address, so calls will have no audio or video", s.Vantage)
+		finding := s.publicAddressFailure("%s does not advertise a public address, so calls will have no audio or video", s.Vantage)
+		return headline.Mark(finding, "no public address is set for calls", "a public address is set for calls")
 	case err != nil:
 		return s.publicAddressFailure("the public address configured on %s is not a valid IP address", s.Vantage)
 	case s.inventoryAddress != "" && !matchesInventory:

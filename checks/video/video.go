@@ -43,7 +43,7 @@ var (
 var publicAddressCheck = &checks.Check{
 	ID:       "video.nat",
 	Title:    "The video server announces its public address",
-	Headline: checks.Headline{Problem: "calls may lack audio and video", Repair: "video calls reach the node again"},
+	Headline: checks.Headline{Problem: "calls have no correct public address", Repair: "video calls reach the node again"},
 	Why: "Without the right public address, calls have no audio or video. During installation, " +
 		"the address is obtained from a service on the Internet. Without Internet access, the setting stays empty. The setting is wrong " +
 		"if outgoing connections use a different address from incoming ones.",
