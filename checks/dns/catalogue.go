@@ -103,7 +103,7 @@ var (
 var forwardLookupCheck = &checks.Check{
 	ID:       "dns.forward",
 	Title:    "Every resolver returns the correct address for every node",
-	Headline: checks.Headline{Problem: "DNS does not lead to the node", Repair: "DNS leads to the node again"},
+	Headline: checks.Headline{Problem: "the node is missing or wrong in DNS", Repair: "the node's DNS record is correct now"},
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing or wrong. " +
 		"A name that is only in /etc/hosts works for some programs and fails for others. A single server or an installed node " +
 		"behind NAT may have its public address in DNS. An installed mailstore must then respond at the address that Postfix " +

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/multiline"
@@ -178,11 +179,12 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 	case noAnswer != nil:
 		return *noAnswer
 	case answer.Rcode == "NXDOMAIN":
-		return mxCheck.Fail(basis, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).
+		finding := mxCheck.Fail(basis, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).
 			Want("an MX record").
 			WithRemedy(checks.Fixf("Check the spelling of %s. If it is right, register or renew the domain, and create its DNS zone.", domain).
 				Inspect("%s", lookupCommand("SOA", domain))).
 			Shows(userservice.IncomingMail.Broken("%s does not exist in DNS", domain))
+		return headline.Mark(finding, "a mail domain does not exist in DNS", "the mail domain is now in DNS")
 	case len(answer.Values) == 0 && v.seesInternalZone(domain):
 		return mxCheck.Skip(basis, domain, notInInternalZoneReason, domain, "MX")
 	case len(answer.Values) == 0:

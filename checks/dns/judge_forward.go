@@ -96,6 +96,7 @@ func (v probingNode) failDisputedAddress(node platform.Node, replies []resolverR
 		Want("the same address in /etc/hosts and in DNS").
 		WithRemedy(v.compareWithHostsRemedy(node)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name))
+	finding = headline.Mark(finding, "the hosts file and DNS disagree", "the hosts file and DNS agree again")
 
 	// If the node is only a guess, this becomes a warning, which still explains why the node does not respond.
 	finding.Marks.Add(mark.HeadsItsEffects)

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/dial"
@@ -115,11 +116,12 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 	if node.Name == mta {
 		mailstore = "the local mailstore"
 	}
-	return forwardLookupCheck.Fail(route, node.Name,
+	finding := forwardLookupCheck.Fail(route, node.Name,
 		"Postfix on %s cannot deliver mail to %s, whose public address %s %s",
 		mta, mailstore, netip.AddrPortFrom(route.Address, lmtpPort), dial.Describe(route.Public)).
 		Got("%s", route.Address).
 		Want("%s, where the mailstore responds", node.Address).
 		WithRemedy(remedy).
 		Shows(userservice.IncomingMail.Broken("Postfix cannot reach the mailstore").Through(platform.ComponentMailstore, node.Name))
+	return headline.Mark(finding, "DNS gives Postfix an unreachable address", "Postfix reaches the mailstore again")
 }

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/x/xslices"
 )
@@ -224,21 +225,23 @@ func judgeSenderName(scope checks.Scope, result outgoingMailResult, answers answ
 		Then(verifyRemedy("PTR", address))
 	switch {
 	case len(ptrNames) == 0:
-		return outgoingMailCheck.Fail(result, address,
+		finding := outgoingMailCheck.Fail(result, address,
 			"the sending address %s has no PTR record, so many servers reject its mail", address).
 			WithRemedy(setPTR)
+		return headline.Mark(finding, "the sending address has no PTR record", "the sending address has a valid PTR")
 
 	case len(confirmed) == 0 && unresolved != "":
 		return outgoingMailCheck.Unknown(result, address,
 			"the PTR record of %s is %s, but that name could not be looked up", address, unresolved)
 
 	case len(confirmed) == 0:
-		return outgoingMailCheck.Fail(result, address,
+		finding := outgoingMailCheck.Fail(result, address,
 			"the PTR record of the sending address %s is %s, but that name does not resolve to the address, so "+
 				"many servers reject mail from it",
 			address, strings.Join(ptrNames, ", ")).
 			Want("an %s record that maps the name to the sending address", recordType).
 			WithRemedy(setPTR)
+		return headline.Mark(finding, "the sending address has a wrong PTR", "the sending address has a valid PTR")
 
 	case !containsName(confirmed, helo):
 		return outgoingMailCheck.Warn(result, address,
@@ -273,9 +276,10 @@ func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, addres
 		return unknown.Got("%s", err)
 	}
 
-	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
+	finding := chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
 		"the SPF record of %s does not allow the sending address %s", domain, address).
 		Got("%s", records[0]).
 		Want("%s in the record", spfTermFor(address)).
 		WithRemedy(allowInSPFRemedy(domain, address))
+	return headline.Mark(finding, "SPF does not allow this server", "SPF now allows this server")
 }

@@ -41,7 +41,7 @@ var syntaxCheck = &checks.Check{
 var localhostCheck = &checks.Check{
 	ID:       "hosts.localhost",
 	Title:    "localhost is listed once, with the address 127.0.0.1 and not ::1",
-	Headline: checks.Headline{Problem: "/etc/hosts breaks localhost", Repair: "localhost resolves again"},
+	Headline: checks.Headline{Problem: "localhost is wrong in /etc/hosts", Repair: "localhost resolves again"},
 	Why: "Incorrect localhost entries in /etc/hosts can stop Carbonio's installer and disrupt its services. From " +
 		"release 25.12, the installer " +
 		"requires exactly one line with the word localhost. Services can fail if localhost is also on the ::1 line. " +
@@ -62,7 +62,7 @@ var localhostCheck = &checks.Check{
 var ownHostnameCheck = &checks.Check{
 	ID:       "hosts.self",
 	Title:    "/etc/hosts maps the node's full name to its real address",
-	Headline: checks.Headline{Problem: "/etc/hosts misnames this node", Repair: "/etc/hosts now names this node"},
+	Headline: checks.Headline{Problem: "/etc/hosts does not match this node", Repair: "/etc/hosts now names this node"},
 	Why: "Carbonio cannot be set up correctly unless the node's full hostname resolves to its real address. Consul and " +
 		"carbonio-bootstrap reject a loopback address, such as the 127.0.1.1 that Debian and Ubuntu use by default. " +
 		"The full name must also come first on its line. Otherwise certificates, Consul and Kafka use the short name.",
@@ -85,7 +85,7 @@ var ownHostnameCheck = &checks.Check{
 var nodeEntriesCheck = &checks.Check{
 	ID:       "hosts.nodes",
 	Title:    "/etc/hosts lists every node with its correct address",
-	Headline: checks.Headline{Problem: "/etc/hosts misresolves a node", Repair: "/etc/hosts now lists all nodes"},
+	Headline: checks.Headline{Problem: "a node is missing or wrong in /etc/hosts", Repair: "/etc/hosts now lists all nodes"},
 	Why: "If a node's entry in /etc/hosts is missing or wrong, connections to that node fail for Consul, LDAP, " +
 		"databases and mail.",
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -69,6 +70,7 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 		syntaxProblemFormats[line.Problem], strconv.Itoa(line.Line)).
 		Got("%s", formatLines(line)).
 		Want("%s", truncateText(want))
+	finding = headline.Mark(finding, "the hosts file has an invalid line", "the hosts file is valid again")
 	return f.withCorrection(finding, c)
 }
 

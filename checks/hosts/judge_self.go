@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -36,11 +37,13 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 			loopbackLines[0].Address).
 			Got("%s", formatLines(loopbackLines[0])).
 			Want("%s", want)
+		finding = headline.Mark(finding, "the hostname maps to a loopback address", "the hostname maps to the right IP")
 		return f.withCorrection(finding, f.addOwnHostname())
 
 	case len(lines) == 0:
 		finding := ownHostnameCheck.Fail(f, name, "the node's hostname is missing from %s", hostsPath).
 			Want("%s", want)
+		finding = headline.Mark(finding, "the hostname is not in the hosts file", "the hostname is now in the hosts file")
 		return f.withSyntaxCauses(f.withCorrection(finding, f.addOwnHostname()), name)
 
 	case len(ipv4Lines) == 0:
@@ -79,6 +82,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			"/etc/hosts maps the hostname to %s, but this node only has %s", address, listInSentence(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want)
+		finding = headline.Mark(finding, "the hostname maps to a wrong IP address", "the hostname maps to the right IP")
 		return f.withCorrection(finding, f.correctAddress(f.owningNode(), line)).
 			CausedBy(crossNodeAgreementCheck.Ref(name)).
 			CausedBy(f.offlineCauses()...)

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/groupnames"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -86,17 +87,19 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 		(name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
 	switch {
 	case misspelling != "" && required:
-		l.addFinding(groupsCheck.Fail(l, target,
+		failure := groupsCheck.Fail(l, target,
 			"%s is missing, and %s is probably a misspelling of it", target, sectionHeader(misspelling)).
-			WithRemedy(l.renameGroupRemedy(misspelling, name)))
+			WithRemedy(l.renameGroupRemedy(misspelling, name))
+		l.addFinding(headline.Mark(failure, "an inventory group seems misspelled", "the inventory now has the group"))
 	case misspelling != "":
 		l.addFinding(groupsCheck.Warn(l, target,
 			"%s is not a Carbonio group; did you mean %s?", sectionHeader(misspelling),
 			target).
 			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case required:
-		l.addFinding(groupsCheck.Fail(l, target, "the inventory group %s is missing, so Carbonio's installer will fail", target).
-			WithRemedy(l.declareGroupRemedy(name)))
+		failure := groupsCheck.Fail(l, target, "the inventory group %s is missing, so Carbonio's installer will fail", target).
+			WithRemedy(l.declareGroupRemedy(name))
+		l.addFinding(headline.Mark(failure, "the inventory lacks a required group", "the inventory now has the group"))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
 			"the inventory group %s is missing, but Carbonio's documentation includes it as an empty group for "+
@@ -159,6 +162,7 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
 		WithRemedy(checks.Fixf("Add the hosts to the groups for their components, or remove them from this inventory."))
+	warning = headline.Mark(warning, "a host is in no Carbonio group", "every host is in a Carbonio group")
 	for _, host := range unassigned {
 		warning = fault.Ungrouped.On(host).Mark(warning)
 	}

@@ -140,7 +140,7 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		node, english.List(cluster.NodeNames(c.responding))).
 		Got("cluster ID %s", broker.ClusterID).
 		Want("cluster ID %s", clusterID)
-	finding = headline.Mark(finding, "Kafka is outside its cluster", "Kafka is back in its cluster")
+	finding = markOtherClusterID(finding)
 
 	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
 		InspectOn(node, "%s", showClusterIDCommand).
@@ -160,6 +160,10 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		return finding.WithRemedy(compareIDs)
 	}
 	return finding.WithRemedy(reformatStorageRemedy(broker, clusterID).Or(compareIDs))
+}
+
+func markOtherClusterID(finding checks.Finding) checks.Finding {
+	return headline.Mark(finding, "Kafka has a different cluster ID", "Kafka is back in its cluster")
 }
 
 // isKnownToBeEmpty reports whether the broker lists no topic, and has no partition in its log directories.

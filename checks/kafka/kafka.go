@@ -119,7 +119,7 @@ var brokersCheck = &checks.Check{
 var advertisedAddressCheck = &checks.Check{
 	ID:       "kafka.advertised",
 	Title:    "Every Kafka broker advertises its node's fully qualified name",
-	Headline: checks.Headline{Problem: "Kafka misdirects its clients", Repair: "Kafka no longer misdirects clients"},
+	Headline: checks.Headline{Problem: "Kafka's advertised address does not work", Repair: "Kafka's advertised address works again"},
 	Why: "Mailstores cannot reach a broker if its advertised name resolves to the wrong host or does not resolve. A client " +
 		"first connects to any broker and is then redirected to the advertised names. A wrong name therefore breaks the connection even if every port is " +
 		"open.",

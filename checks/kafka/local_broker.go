@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/runstate"
@@ -81,6 +82,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, broker broker
 	switch {
 	case local.IsLogDirEmpty && c.mode == modeKRaft && len(c.responding) > len(c.foreign):
 		failure.Message = checks.Textf("the Kafka broker on %s cannot start because its log directory is empty", node)
+		failure = headline.Mark(failure, "Kafka's log directory is empty", "Kafka serves clients again")
 		failure.ExplainsUnits = true
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.IsLogDirEmpty:
@@ -88,7 +90,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, broker broker
 	case c.mode == modeKRaft && len(c.responding) > 0 && slices.ContainsFunc(local.ErrorLines, isAboutClusterID):
 		failure.Message = checks.Textf("Kafka on %s has not joined its cluster because it has another cluster ID", node)
 		failure.ExplainsUnits = true
-		return failure.WithRemedy(c.otherClusterIDRemedy(node))
+		return markOtherClusterID(failure).WithRemedy(c.otherClusterIDRemedy(node))
 	case local.IsNew && len(local.ErrorLines) == 0:
 		start := localserver.ReportStart(brokersCheck, broker, programs.Kafka, node)
 		if len(local.LastCrash.ErrorLines) > 0 {

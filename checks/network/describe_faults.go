@@ -288,7 +288,11 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 			"%s cannot reach %s%s", node.Name, others, suffix)
 	case len(otherNodes) == 1: // With only one other node involved, either end may be at fault.
 		pair := node.Name + " and " + others
-		return check.Fail(inferredFromAllNodes, pair, "%s cannot reach each other%s", pair, suffix)
+		finding := check.Fail(inferredFromAllNodes, pair, "%s cannot reach each other%s", pair, suffix)
+		if d.passedTraffic(edges) == 0 {
+			finding = headline.Mark(finding, "two nodes cannot reach each other", "the two nodes reach each other again")
+		}
+		return finding
 	}
 	return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 		"connections between %s and %s fail in both directions%s", node.Name, others, suffix)
@@ -296,7 +300,7 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 
 // markFirewall returns the finding with the headline for a firewall between nodes.
 func markFirewall(finding checks.Finding) checks.Finding {
-	return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
+	return headline.Mark(finding, "a firewall blocks traffic between nodes", "the nodes reach each other again")
 }
 
 // mayBeMisrouted reports whether nothing gets through, and no firewall has said that it is the cause.

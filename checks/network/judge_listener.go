@@ -86,7 +86,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
-		return markFirewall(finding)
+		return p.markBlocked(finding)
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
 		finding := portCheck.Fail(p.basis, p.target,
@@ -94,7 +94,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())
-		return markFirewall(finding)
+		return p.markBlocked(finding)
 
 	case !p.ReachedHost():
 		return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))

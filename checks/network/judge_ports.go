@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
@@ -217,7 +219,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
 		finding.Marks.Add(mark.GotNoResponse)
-		return markFirewall(finding)
+		return p.markBlocked(finding)
 
 	case p.State == peer.Rejected && p.hasNoRoute():
 		return portCheck.Fail(p.basis, p.target,
@@ -232,7 +234,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"connections to %s (%s) are rejected by a firewall on %s", p.target, purpose, rejecter).
 			Got("%s", p.Words))
-		return markFirewall(finding)
+		return p.markBlocked(finding)
 
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:
@@ -246,6 +248,13 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 	}
 	return portCheck.Unknown(p.basis, p.target, unknownConnectionStateFormat, p.State)
 }
+
+// markBlocked returns the finding with the headline for a firewall that blocks the port.
+func (p probedPort) markBlocked(finding checks.Finding) checks.Finding {
+	return headline.Mark(finding, "a firewall blocks "+p.nameInHeadline(), p.nameInHeadline()+" is reachable again")
+}
+
+func (p probedPort) nameInHeadline() string { return "port " + strconv.Itoa(p.number) }
 
 // withFirewallRemedy returns finding with the expected state of the port and the command that opens it.
 func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {

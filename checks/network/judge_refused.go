@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
@@ -48,7 +49,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
-		return markFirewall(finding)
+		return p.markBlocked(finding)
 	}
 
 	units := programs.PortOwnerRefs(p.to.Name, *p.spec)
@@ -68,6 +69,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 			p.target, p.spec.Purpose, unitName(units[0])).
 			WithRemedy(p.listenerOrFirewallRemedy())
 	}
+	finding = headline.Mark(finding, p.nameInHeadline()+" refuses connections", p.nameInHeadline()+" is reachable again")
 
 	// While LDAP cannot be read, any host in /etc/hosts is taken for a node, although it may run no Carbonio.
 	if p.from.scope.Topology.Discovery != nil && len(p.to.Components)+len(p.to.ListedIn) == 0 {

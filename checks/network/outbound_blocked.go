@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -134,6 +135,7 @@ func (w blockedWayOut) describe(node string) checks.Finding {
 		Want("a TCP connection to each service").
 		WithRemedy(w.remedy()).
 		AsGroup()
+	group = headline.Mark(group, "outgoing HTTPS seems to be blocked", "outgoing HTTPS works again")
 
 	if !w.reachesWeb {
 		group = fault.NoWebAccess.On(node).Mark(group)

@@ -12,7 +12,6 @@ import (
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
-	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
@@ -209,9 +208,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	default:
 		finding = outboundCheck.Fail(origin, target, "%s", message)
 	}
-	if service.isBuiltInSMTP() {
-		finding = headline.Mark(finding, "cannot send out on port 25", "outgoing port 25 works again")
-	}
+	finding = service.markUnreachable(finding)
 	if data.Proxy == "" && data.LookupError != "" {
 		finding = finding.CausedBy(checks.ResolversRef(origin.Vantage))
 		finding.Whole = checks.ExternalNamesRef(origin.Vantage)

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -242,4 +243,17 @@ func (o Outbound) describe() checks.Text {
 		return checks.Textf("%s %s (not needed for offline installs)", noun, o.String())
 	}
 	return checks.Textf("%s %s", noun, o.String())
+}
+
+// markUnreachable returns the finding with a headline that names the service, if it is a built-in one.
+func (o Outbound) markUnreachable(finding checks.Finding) checks.Finding {
+	purpose, _, _ := strings.Cut(o.Why, configuredIn)
+
+	switch noun, isBuiltIn := serverNounsByPurpose[purpose]; {
+	case o.isBuiltInSMTP():
+		return headline.Mark(finding, "cannot send out on port 25", "outgoing port 25 works again")
+	case isBuiltIn:
+		return headline.Mark(finding, "cannot reach "+noun, noun+" responds again")
+	}
+	return finding
 }

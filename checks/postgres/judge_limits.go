@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -17,11 +18,12 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 	showLimits := psql("-c 'SELECT rolname, rolconnlimit FROM pg_roles' -c 'SELECT datname, datallowconn, datconnlimit FROM pg_database'")
 	switch {
 	case len(closed) > 0:
-		return connectionsCheck.Fail(result, node, "PostgreSQL on %s allows no connections for %s", node, formatLimitNames(closed)).
+		finding := connectionsCheck.Fail(result, node, "PostgreSQL on %s allows no connections for %s", node, formatLimitNames(closed)).
 			Got("a connection limit of 0, or ALLOW_CONNECTIONS false").
 			Want("roles and databases that allow connections").
 			WithRemedy(checks.Fixf("List the limits. Unless connections were turned off on purpose, allow them again with ALTER ROLE or ALTER DATABASE.").
 				InspectOn(node, "%s", showLimits))
+		return headline.Mark(finding, "PostgreSQL refuses logins", "PostgreSQL accepts logins again")
 	case server.Status != checks.Pass:
 		return server
 	case limits.hasFailed():

@@ -148,11 +148,12 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
 					"logins.postgres_unverified.", node))
 	case refusal.Code == sqlStateTooManyConnections:
-		return connectionsCheck.Fail(result, node,
+		finding := connectionsCheck.Fail(result, node,
 			"PostgreSQL on %s is refusing logins because it has too many connections", node).
 			Got("%s", refusal.Message).
 			Want("free connections").
 			WithRemedy(noFreeConnectionRemedy(node))
+		return headline.Mark(finding, "PostgreSQL is out of connections", "PostgreSQL has connections again")
 	case refusal.Code == sqlStateCannotConnectNow:
 		warning := connectionsCheck.Warn(result, node, "PostgreSQL on %s is temporarily not accepting logins", node).
 			Got("%s", refusal.Message).
@@ -198,11 +199,12 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 
 	// The probe's own session is counted too. It may have got one of the connections that are reserved for superusers.
 	if data.ReservedConnections > 0 && data.Connections > data.MaxConnections-data.ReservedConnections {
-		return connectionsCheck.Fail(result, node,
+		finding := connectionsCheck.Fail(result, node,
 			"PostgreSQL on %s is refusing logins because it has too many connections", node).
 			Got("%s; the last %d are reserved for privileged users", usage, data.ReservedConnections).
 			Want("free connections").
 			WithRemedy(connectionsCheck.Remedy.OnNode(node))
+		return headline.Mark(finding, "PostgreSQL is out of connections", "PostgreSQL has connections again")
 	}
 
 	maxPercent := connectionUsageSetting.Value(scope)

@@ -146,6 +146,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
 			WithRemedy(c.rejoinReplicaRemedy(replica))
+		finding = headline.Mark(finding, "PostgreSQL replica is not streaming", "PostgreSQL replica streams again")
 		if c.isFromOtherCluster(replica) {
 			return finding
 		}
@@ -186,9 +187,10 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 				"were deleted on the leader. To resume replay, uncomment and run this command.").
 				RunOn(node, "# %s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag.isStuck():
-		return replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is not making progress", node, distance).
+		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is not making progress", node, distance).
 			Want("%s", want).
 			WithRemedy(lagRemedy)
+		return headline.Mark(finding, "PostgreSQL replica is stuck behind", "PostgreSQL replica is in sync again")
 	case lag.isBehind() && waitsForWAL:
 		warning := replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is %s behind the leader and is receiving WAL more slowly than %s writes it",

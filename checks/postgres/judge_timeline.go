@@ -74,7 +74,7 @@ func (c clusterState) warnOfFailovers(recent, history []failoverEvent) checks.Fi
 	case includesFirst && len(recent) == 1:
 		finding := timelineCheck.Warn(c.provenance, clusterTarget,
 			"PostgreSQL has elected a leader in the last 24 hours, after a failover or a restart")
-		return headline.Mark(finding, "PostgreSQL has elected a leader", "PostgreSQL's leader is stable again")
+		return headline.Mark(finding, "PostgreSQL failed over or restarted", "PostgreSQL's leader is stable again")
 	case includesFirst:
 		count = checks.Amount("at least " + english.Times(len(recent)-1))
 	}

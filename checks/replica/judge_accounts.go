@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -64,8 +65,13 @@ func judgeReplicasOfAccounts(result accountsResult) checks.Finding {
 		finding = accountReplicasCheck.Fail(result, mailstore,
 			"there is no up-to-date replica for %d of %s, because %s",
 			broken, checks.CountOf(data.Accounts, "account"), brokenSummary)
-		if broken == data.Problems[problemUnknownDestination] {
+		switch broken {
+		case data.Problems[problemUnknownDestination]:
 			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
+		case data.Problems[problemNoKafka]:
+			finding = headline.Mark(finding, "a replica is not connected to Kafka", "replicas are connected to Kafka again")
+		case data.Problems[problemPaused]:
+			finding = headline.Mark(finding, "a mailbox replica is paused", "no mailbox replica is paused")
 		}
 	case data.LDAPError != "":
 		return accountReplicasCheck.Unknown(result, mailstore,
@@ -79,6 +85,7 @@ func judgeReplicasOfAccounts(result accountsResult) checks.Finding {
 		finding = accountReplicasCheck.Fail(result, mailstore,
 			"no mailbox on %s has a replica, so %s will be unavailable if this mailstore fails",
 			mailstore, checks.CountOf(data.Accounts, "account"))
+		finding = headline.Mark(finding, "no mailbox has a replica", "mailboxes have replicas now")
 	case degraded > 0:
 		finding = accountReplicasCheck.Warn(result, mailstore,
 			"replication needs attention for %d of %s, because %s",

@@ -141,7 +141,7 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
 		WithRemedy(checks.Fixf("Delete the lock file. This command deletes the file only if habeat has not updated it since this check.").
 			RunHere("%s", lock.removalCommand()))
-	return finding, true
+	return headline.Mark(finding, "mailbox failover has a stale lock file", "mailbox failover is ready again"), true
 }
 
 // removalCommand returns a command that deletes the lock file unless it has been written again since the probe.

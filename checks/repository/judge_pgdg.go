@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/read/dnfconf"
@@ -68,6 +69,7 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		"PostgreSQL's repository is missing and must be added unless you use Carbonio's Ansible installer").
 		Want("%s", server).
 		WithRemedy(n.addPGDGRemedy())
+	finding = headline.Mark(finding, "PostgreSQL's repository is missing", "PostgreSQL's repository is configured")
 	finding.Marks.Add(mark.StopsManualInstallation)
 	return finding
 }

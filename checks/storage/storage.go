@@ -151,7 +151,7 @@ var (
 var optMountCheck = &checks.Check{
 	ID:       checkid.StorageOptMount,
 	Title:    "On a mailstore, /opt is a separate mount, now and after a reboot",
-	Headline: checks.Headline{Problem: "/opt lacks its own lasting disk", Repair: "/opt now has its own disk"},
+	Headline: checks.Headline{Problem: "/opt has no permanent disk of its own", Repair: "/opt now has its own disk"},
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
 		"servers, a shared disk causes only a warning. A single server and the other components need no separate /opt, " +
@@ -208,7 +208,7 @@ var dataDisksCheck = &checks.Check{
 var optMountOptionsCheck = &checks.Check{
 	ID:       "storage.opt-options",
 	Title:    "/opt is mounted read-write, with exec and suid, now and after a reboot",
-	Headline: checks.Headline{Problem: "/opt's mount restricts Carbonio", Repair: "/opt's mount options are fixed"},
+	Headline: checks.Headline{Problem: "/opt's mount options or type are wrong", Repair: "/opt's mount options are fixed"},
 	Why: "Carbonio's programs run from /opt/zextras, so restrictive mount options on /opt prevent them from being " +
 		"installed or started. The option \"ro\" prevents the installation, and \"noexec\" stops every program. The " +
 		"option \"nosuid\" prevents nginx and slapd from opening ports below 1024.",
