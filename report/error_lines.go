@@ -23,12 +23,22 @@ func (e *problemEntry) ownErrorLines() []string {
 		return head.errorLines
 	}
 
-	nodeOf := func(result Result) string { return cmp.Or(result.node, result.Vantage) }
 	for _, result := range slices.Concat(e.allResults(), e.consequences) {
-		isOwn := len(result.units) > 0 && slices.Contains(head.units, result.units[0]) && nodeOf(result) == nodeOf(*head)
-		if isOwn && len(result.errorLines) > 0 {
+		if len(result.errorLines) > 0 && result.isOfProgramOf(head) {
 			return result.errorLines
 		}
 	}
 	return nil
+}
+
+// isOfProgramOf reports whether the result is about the head's program, on the same node. Without units, the subject stands
+// for the program, as "directory" does for LDAP.
+func (r Result) isOfProgramOf(head *Result) bool {
+	switch {
+	case cmp.Or(r.node, r.Vantage) != cmp.Or(head.node, head.Vantage):
+		return false
+	case len(r.units) > 0:
+		return slices.Contains(head.units, r.units[0])
+	}
+	return len(head.units) == 0 && r.Subject() == head.Subject()
 }

@@ -36,7 +36,7 @@ func (s Subject) Cluster(terms Cluster) string {
 	if countMembers(main, member.NotSeen) == len(main.Statuses) {
 		return ""
 	}
-	return Join(describeMembers(terms, main), s.describeUnready(main), s.describeLeader(terms, main), s.describeLag(terms, main), s.describeTolerance(services, all))
+	return Join(describeMembers(terms, main), describeReady(main), s.describeLeader(terms, main), s.describeLag(terms, main), s.describeTolerance(services, all))
 }
 
 func countMembers(service checks.Cluster, presence member.Presence) int {
@@ -59,20 +59,19 @@ func describeMembers(terms Cluster, service checks.Cluster) string {
 	return fmt.Sprintf("%d %s (%s)", total, terms.Members, Join(counts...))
 }
 
-// describeUnready names the members that are up, but can neither vote nor take over. Other counts of a cluster leave them out.
-func (s Subject) describeUnready(service checks.Cluster) string {
-	var names []string
-	for _, status := range service.Statuses {
-		mayBeReady := slices.Contains(service.Able, status.Node) || slices.Contains(service.Unseen, status.Node)
-		if status.Presence == member.Up && !mayBeReady {
-			names = append(names, s.ShortName(status.Node))
-		}
+// describeReady returns how many members can vote or take over now, if a fault keeps one that is up from doing so. The entries
+// and the table of clusters count those.
+func describeReady(service checks.Cluster) string {
+	isHindered := func(status member.Status) bool {
+		_, isObstructed := service.Obstacles[status.Node]
+		mayBeReady := slices.Contains(service.Unseen, status.Node) && !isObstructed
+		return status.Presence == member.Up && !slices.Contains(service.Able, status.Node) && !mayBeReady
 	}
 
-	if len(names) == 0 {
+	if !slices.ContainsFunc(service.Statuses, isHindered) {
 		return ""
 	}
-	return List(names) + " not ready"
+	return fmt.Sprintf("%d ready", len(service.Able))
 }
 
 func (s Subject) describeLeader(terms Cluster, service checks.Cluster) string {
