@@ -24,6 +24,7 @@
 //
 // A describer puts a line into words, with its targets and the nodes that reported it. It also combines the
 // remedies of an entry, into one Ansible command where that is safe. See describe.go, remedies.go and summary.go.
+// A subject's line and the verdict take their few words from the entries' headlines. See subject_problems.go and affected.go.
 //
 // # Draw
 //

@@ -46,7 +46,8 @@ func TestHeaderRowsOnTheNodes(t *testing.T) {
 			"platform: multi-server with 2 nodes|roles: MTA on a (from --role)|other nodes: b, with unknown roles (see -i)",
 		},
 		{
-			RunInfo{Scenario: checks.HA, Discovery: partial}, unknown,
+			RunInfo{Scenario: checks.HA, Discovery: partial},
+			unknown,
 			"platform: HA with at least 2 nodes (partial discovery)|not read: LDAP: down",
 		},
 		{RunInfo{Vantages: []checks.Vantage{{IsRemote: true}}, Discovery: partial}, unknown, "nodes from: Kafka|not read: LDAP: down"},
