@@ -16,7 +16,12 @@ import (
 
 // detailRows returns the rows between the heading of an entry and its fix.
 func (d describer) detailRows(entry *problemEntry) []detailRow {
-	rows := d.factRows(entry)
+	return append(d.factRows(entry), d.impactRows(entry)...)
+}
+
+// impactRows returns what the entry puts at risk, and why it matters.
+func (d describer) impactRows(entry *problemEntry) []detailRow {
+	var rows []detailRow
 	for _, risk := range d.describeRisks(entry) {
 		rows = append(rows, detailRow{label: labelEffect, text: risk})
 	}

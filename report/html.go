@@ -138,8 +138,9 @@ type htmlService struct {
 }
 
 func newHTMLServices(report Report) []htmlService {
+	overview := report.overview()
 	return xslices.Map(report.Services, func(service serviceResult) htmlService {
-		if entry := report.overview().entryOfService(service); entry != nil {
+		if entry := overview.entryOfService(service); entry != nil {
 			return htmlService{service, entry.number}
 		}
 		return htmlService{serviceResult: service}

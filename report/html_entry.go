@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -137,15 +138,7 @@ func (p *htmlPage) rowsOfEntry(entry *problemEntry, sharedEvidence map[string]st
 	if row, ok := entry.errorLinesRow(); ok {
 		rows = append(rows, row)
 	}
-	rows = append(rows, p.relatedRows(entry, maxNamesInList)...)
-
-	for _, risk := range p.describeRisks(entry) {
-		rows = append(rows, detailRow{label: labelEffect, text: risk})
-	}
-	if why := entry.whyItMatters(); why != "" {
-		rows = append(rows, detailRow{label: labelWhy, text: why})
-	}
-	return rows
+	return slices.Concat(rows, p.relatedRows(entry, maxNamesInList), p.impactRows(entry))
 }
 
 func (p *htmlPage) addRemedies(entry *htmlEntry, remedies []checks.Remedy) {
