@@ -35,9 +35,21 @@ func TestProperties(t *testing.T) {
 			versioning: "Enabled",
 			err:        "",
 		},
-		"an unknown root element": {
+		"an unknown root element with the field": {
 			status:     200,
-			body:       "<rss><Status>Enabled</Status></rss>",
+			body:       "<Versioning><Status>Enabled</Status></Versioning>",
+			versioning: "Enabled",
+			err:        "",
+		},
+		"an error with the field": {
+			status:     200,
+			body:       "<Error><Code>InternalError</Code><Status>Enabled</Status></Error>",
+			versioning: "",
+			err:        "versioning: InternalError (HTTP 200)",
+		},
+		"an unknown root element with the field of another request": {
+			status:     200,
+			body:       "<rss><UploadId>1</UploadId></rss>",
 			versioning: "",
 			err:        "versioning: expected an S3 response, but received an unknown format (HTTP 200)",
 		},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/xml"
+	"strconv"
 	"strings"
 )
 
@@ -22,6 +23,9 @@ type LifecycleRule struct {
 	Deletes string `json:"deletes,omitempty"`
 
 	Moves []LifecycleTransition `json:"moves,omitempty"`
+
+	// OldVersionDays is the number of days after which the rule deletes every old version. It is 0 if it keeps any.
+	OldVersionDays int `json:"old_version_days,omitempty"`
 
 	// Unknown lists the rule's actions that this package does not recognise.
 	Unknown []string `json:"unknown,omitempty"`
@@ -50,10 +54,11 @@ type lifecycleRuleXML struct {
 		StorageClass string
 	}
 
+	NoncurrentVersionExpiration struct{ NoncurrentDays, NewerNoncurrentVersions string }
+
 	// These actions are harmless, because they only affect incomplete uploads, old versions and delete markers.
 	// They are declared so that they are not reported as unknown actions.
 	AbortIncompleteMultipartUpload struct{}
-	NoncurrentVersionExpiration    struct{}
 	NoncurrentVersionTransition    struct{}
 	DelMarkerExpiration            struct{}
 
@@ -124,6 +129,11 @@ func (s *Store) convertLifecycleRule(decoded lifecycleRuleXML) LifecycleRule {
 		Deletes: s.Scrub(cmp.Or(decoded.Expiration.String(), decoded.AllVersionsExpiration.String())),
 	}
 
+	// A rule that keeps the newest old versions never frees the space of deleted mail, which has only one.
+	if expiration := decoded.NoncurrentVersionExpiration; parseCount(expiration.NewerNoncurrentVersions) == 0 {
+		rule.OldVersionDays = parseCount(expiration.NoncurrentDays)
+	}
+
 	for _, transition := range decoded.Transition {
 		rule.Moves = append(rule.Moves, LifecycleTransition{
 			Class: s.Scrub(transition.StorageClass),
@@ -134,4 +144,10 @@ func (s *Store) convertLifecycleRule(decoded lifecycleRuleXML) LifecycleRule {
 		rule.Unknown = append(rule.Unknown, s.Scrub(action.XMLName.Local))
 	}
 	return rule
+}
+
+// parseCount returns the number in an XML element, or 0 if it has none.
+func parseCount(text string) int {
+	count, _ := strconv.Atoi(strings.TrimSpace(text))
+	return count
 }

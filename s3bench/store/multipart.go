@@ -89,15 +89,16 @@ func (n *Namespace) CompleteMultipart(
 	object, err := n.store.client.CompleteMultipartUpload(
 		ctx, n.store.bucket, upload.key, upload.ID, completeParts, minio.PutObjectOptions{},
 	)
-	if err != nil {
+	// The library also insists on the bucket's name in the response.
+	if err != nil && !trace.hasAnswer("ETag") {
 		return ObjectInfo{}, n.store.wrapError("complete multipart", trace, err)
 	}
 
 	n.updateKey(upload.key, func(state *objectKeyContents) {
-		state.recordWrite(object.VersionID)
+		state.recordWrite(trace.versionID)
 		state.uploadIDs = removeID(state.uploadIDs, upload.ID)
 	})
-	return trace.objectInfo(object.Size, object.ETag, object.VersionID, time.Time{}), nil
+	return trace.objectInfo(object.Size, object.ETag, trace.versionID, time.Time{}), nil
 }
 
 // AbortMultipart cancels a multipart upload and discards its parts.

@@ -16,21 +16,35 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
 // inspectResponse records a response whose body is not object data, and prepares it for the library.
-// It returns an error if the response does not come from an S3 server.
+// It returns an error if the library must not see the response, for example because it does not come from an S3 server.
 func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, body []byte) error {
-	// S3 defines an XML body only for responses to GET and POST.
+	// S3 defines an XML body only for responses to GET and POST. A server may have no content for any but a listing.
+	field := requestedField(req)
 	expectsXML := (req.Method == http.MethodGet || req.Method == http.MethodPost) &&
-		resp.StatusCode != http.StatusNoContent
+		(resp.StatusCode != http.StatusNoContent || field == listingField)
+
+	root := parseXMLRoot(body)
+	isError := resp.StatusCode >= http.StatusMultipleChoices || root.Local == "Error"
 
 	switch {
-	case resp.StatusCode >= http.StatusMultipleChoices:
+	case isError:
 		t.serverError = parseErrorResponse(resp, body)
 		t.serverError.Server = t.serverTime
-	case expectsXML && !isS3XML(body):
+	case root.Local == "ListAllMyBucketsResult":
+		// Such a server would take the first part of each key for the name of a bucket, and may create that bucket.
+		t.serverError = &Error{
+			Message: s3host.ErrIgnored.Error(),
+			Status:  resp.StatusCode,
+			Alien:   true,
+			Server:  t.serverTime,
+			cause:   s3host.ErrIgnored,
+		}
+	case expectsXML && !isS3Root(root) && !hasXMLField(body, field):
 		t.serverError = &Error{
 			Message: "expected an S3 response, but received " + describeNonS3Body(body),
 			Status:  resp.StatusCode,
@@ -55,7 +69,8 @@ func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, b
 	resp.Body = io.NopCloser(bytes.NewReader(normalizeListingTimes(body)))
 	resp.ContentLength = int64(len(body))
 
-	if t.serverError != nil && t.serverError.Alien {
+	// The library would take an error with the status 200 for an empty result.
+	if t.serverError != nil && (t.serverError.Alien || resp.StatusCode < http.StatusMultipleChoices) {
 		return t.serverError
 	}
 	return nil
@@ -65,24 +80,64 @@ func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, b
 var s3RootElements = []string{
 	"ListBucketResult", "ListVersionsResult", "ListMultipartUploadsResult", "LocationConstraint",
 	"VersioningConfiguration", "ObjectLockConfiguration", "LifecycleConfiguration", "InitiateMultipartUploadResult",
-	"CompleteMultipartUploadResult", "DeleteResult", "Error",
+	"CompleteMultipartUploadResult", "DeleteResult",
 }
 
 const s3XMLNamespace = "http://s3.amazonaws.com/doc/2006-03-01/"
 
-// isS3XML reports whether body is XML with one of S3's root elements.
-// Some servers use other element names, so any root element in S3's XML namespace is accepted too.
-func isS3XML(body []byte) bool {
+// parseXMLRoot returns the name of the root element, or the zero value if body is not XML.
+func parseXMLRoot(body []byte) xml.Name {
 	decoder := xml.NewDecoder(bytes.NewReader(body))
 	for {
 		token, err := decoder.Token()
 		if err != nil {
-			return false
+			return xml.Name{}
 		}
 		if root, ok := token.(xml.StartElement); ok {
-			return root.Name.Space == s3XMLNamespace || slices.Contains(s3RootElements, root.Name.Local)
+			return root.Name
 		}
 	}
+}
+
+// isS3Root reports whether the root element alone shows that a response is from S3, which may then have no fields.
+func isS3Root(root xml.Name) bool {
+	return root.Space == s3XMLNamespace || slices.Contains(s3RootElements, root.Local)
+}
+
+// listingField is a field of every listing, even of an empty one.
+const listingField = "IsTruncated"
+
+// requestedField returns the field that shows a response to be the answer to req, whatever its root element is called.
+// For example, "rclone serve s3" starts an upload with InitiateMultipartUpload, outside S3's XML namespace.
+func requestedField(req *http.Request) string {
+	query := req.URL.Query()
+
+	switch {
+	case query.Has("uploads") && req.Method == http.MethodPost:
+		return "UploadId"
+	case query.Has("uploadId"):
+		return "ETag"
+	case query.Has("delete"):
+		return "Deleted"
+	case query.Has("versioning"):
+		return "Status"
+	case query.Has("object-lock"):
+		return "ObjectLockEnabled"
+	case query.Has("lifecycle"):
+		return "Rule"
+	}
+	return listingField
+}
+
+// hasXMLField reports whether the root element of body has a child with the given name.
+func hasXMLField(body []byte, name string) bool {
+	type element struct{ XMLName xml.Name }
+	var document struct {
+		Children []element `xml:",any"`
+	}
+
+	err := xml.Unmarshal(body, &document)
+	return err == nil && slices.ContainsFunc(document.Children, func(child element) bool { return child.XMLName.Local == name })
 }
 
 var htmlTitlePattern = lazyregexp.New(`(?is)<title[^>]*>\s*(.*?)\s*</title>`)
@@ -105,7 +160,7 @@ func describeNonS3Body(body []byte) string {
 	return "an unknown format"
 }
 
-// parseErrorResponse returns the error in a response with a status of 300 or above. It uses the S3 code and message
+// parseErrorResponse returns the error in a response that reports one. It uses the S3 code and message
 // if there are any, and otherwise the HTTP status text. An empty body is normal for HEAD, so it does not set Alien.
 func parseErrorResponse(resp *http.Response, body []byte) *Error {
 	var document struct {

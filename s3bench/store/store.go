@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"carbonio-check/internal/model/s3host"
 )
 
 // Config holds the location of a bucket and the credentials for it.
@@ -80,7 +81,7 @@ func Open(config Config) (*Store, error) {
 		Secure:       endpoint.Scheme == "https",
 		Transport:    transport,
 		Region:       config.Region,
-		BucketLookup: bucketLookupType(endpoint, config.PathStyle),
+		BucketLookup: bucketLookupType(endpoint, config),
 		MaxRetries:   1, // Each request is sent only once, because a retry would hide the failures we want to report.
 	}
 	client, clientErr := minio.NewCore(endpoint.Host, &options)
@@ -91,6 +92,12 @@ func Open(config Config) (*Store, error) {
 	if err := errors.Join(clientErr, trailerClientErr); err != nil {
 		return nil, fmt.Errorf("endpoint %s: %s", endpoint, scrubber.scrub(err.Error()))
 	}
+
+	// The library would replace each of Amazon's names with its dual-stack name, which a private endpoint or an
+	// allow-list may not cover (https://github.com/minio/minio-go/issues/1766).
+	isDualStack := strings.Contains(endpoint.Hostname(), "dualstack.")
+	client.SetS3EnableDualstack(isDualStack)
+	trailerClient.SetS3EnableDualstack(isDualStack)
 
 	return &Store{
 		client:        *client,
@@ -118,12 +125,8 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 }
 
 // bucketLookupType returns whether the bucket name goes into the URL's path or into its host name.
-// An IP address or localhost always gets path style, because a bucket name cannot be prepended to it.
-func bucketLookupType(endpoint *url.URL, pathStyle bool) minio.BucketLookupType {
-	_, err := netip.ParseAddr(endpoint.Hostname())
-	isIPAddress := err == nil
-
-	if pathStyle || isIPAddress || endpoint.Hostname() == "localhost" {
+func bucketLookupType(endpoint *url.URL, config Config) minio.BucketLookupType {
+	if s3host.Of(endpoint.Hostname(), config.Bucket, config.PathStyle) == endpoint.Hostname() {
 		return minio.BucketLookupPath
 	}
 	return minio.BucketLookupDNS

@@ -63,6 +63,11 @@ func (t *s3CallRecord) beginRequest(req *http.Request) error {
 	return nil
 }
 
+// hasAnswer reports whether the most recent response is no error, and has the XML field with the given name.
+func (t *s3CallRecord) hasAnswer(field string) bool {
+	return t.serverError == nil && hasXMLField(t.lastBody, field)
+}
+
 // recordHeaders records the arrival time and the relevant headers of a response.
 func (t *s3CallRecord) recordHeaders(resp *http.Response) {
 	t.respondedAt = time.Now()
