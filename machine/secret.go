@@ -23,7 +23,8 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 		return readSecretFile(ref.File, func(fs.FileInfo) error { return nil })
 	}
 
-	secret := os.Getenv(ref.Env)
+	// A variable from a file with CRLF ends in a line break. Spaces stay, because a password may begin or end with one.
+	secret := strings.TrimFunc(os.Getenv(ref.Env), func(r rune) bool { return r != ' ' && text.IsInvisible(r) })
 	if secret == "" {
 		return "", fmt.Errorf("the environment variable %s is empty or not set", ref.Env)
 	}
