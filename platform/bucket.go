@@ -25,6 +25,8 @@ type Bucket struct {
 
 	// IsFromFlags is set if the command line describes the bucket, so that messages name flags instead of settings.
 	IsFromFlags bool `yaml:"-" json:"is_from_flags,omitempty"`
+	// LacksOwnHostname is set if the program has turned PathStyle on, because bucket.endpoint did not resolve.
+	LacksOwnHostname bool `yaml:"-" json:"lacks_own_hostname,omitempty"`
 }
 
 // String returns the name of the bucket for messages, such as "carbonio-ha at s3.example.com:9000".

@@ -122,6 +122,7 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	p.add("bytes",
 		textIf(marks.OccupiedBytes() > 0, fmt.Sprintf("%d occupied", marks.OccupiedBytes())),
 		textIf(marks.DiskBytes() > 0, fmt.Sprintf("%d on the disk", marks.DiskBytes())))
+	p.add("caveat", marks.Caveat())
 	p.add("closes", xslices.Map(marks.ClosedPorts(), strconv.Itoa)...)
 	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
 		p.add("preferred entrance", layout.Entrance.Preferred...)

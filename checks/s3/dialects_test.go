@@ -2,6 +2,7 @@ package s3
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -24,9 +25,27 @@ func refuseRequests(method string, status int, code, message string) fakes3.Opti
 	}}
 }
 
+// renameInResponses returns an interceptor that serves a healthy bucket. Its responses to POST have another name for one
+// XML element, and no namespace.
+func renameInResponses(t *testing.T, from, to string) func(http.ResponseWriter, *http.Request) bool {
+	healthy := startFakeS3(t, fakes3.Options{})
+	rename := strings.NewReplacer(from, to, ` xmlns="http://s3.amazonaws.com/doc/2006-03-01/"`, "")
+
+	return func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodPost {
+			healthy.ServeHTTP(w, r)
+			return true
+		}
+
+		response := httptest.NewRecorder()
+		healthy.ServeHTTP(response, r)
+		return writeResponse(w, response.Code, rename.Replace(response.Body.String()))
+	}
+}
+
 // TestDialects checks the verdicts on the responses of real products. The responses come from
 // Ceph's rgw_common.cc and rgw_lc_s3.cc, MinIO's api-errors.go, Garage's put.rs and lifecycle.rs,
-// SeaweedFS's s3api_errors.go, and Amazon's API reference and user guide.
+// SeaweedFS's s3api_errors.go, "rclone serve s3" 1.73, and Amazon's API reference and user guide.
 func TestDialects(t *testing.T) {
 	t.Parallel()
 
@@ -108,8 +127,25 @@ func TestDialects(t *testing.T) {
 		},
 		"SeaweedFS, a limit": {
 			options:      refuseRequests("PUT", 503, "ErrTooManyRequest", "Too many simultaneous request count"),
-			wantProblems: "warn s3.bucket",
-			wantText:     "throttled",
+			wantProblems: "fail s3.bucket",
+			wantText:     "raise the request rate limits",
+		},
+		"rclone, another root element": {
+			options:      fakes3.Options{Intercept: renameInResponses(t, "InitiateMultipartUploadResult", "InitiateMultipartUpload")},
+			wantProblems: "",
+			wantText:     "pass s3.operations",
+		},
+		"a finished upload without the bucket's name": {
+			options:      fakes3.Options{Intercept: renameInResponses(t, "Bucket", "Container")},
+			wantProblems: "",
+			wantText:     "pass s3.operations",
+		},
+		"MinIO behind a wildcard name": {
+			options: fakes3.Options{Bucket: "mail", Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
+				return writeResponse(w, 200, `<ListAllMyBucketsResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Buckets/></ListAllMyBucketsResult>`)
+			}},
+			wantProblems: "fail s3.endpoint",
+			wantText:     "Enable path_style",
 		},
 		"SeaweedFS, every request is limited": {
 			options:      refuseRequests("", 503, "ErrTooManyRequest", "Too many simultaneous request count"),
@@ -157,14 +193,7 @@ func TestDialects(t *testing.T) {
 
 			synctest.Test(t, func(t *testing.T) {
 				findings := judgeInProcess(t, test.options)
-				var problems []string
-				for _, finding := range findings {
-					if slices.Contains([]checks.Status{checks.Fail, checks.Warn}, finding.Status) {
-						problems = append(problems, string(finding.Status)+" "+finding.Check.ID)
-					}
-				}
-
-				require.Equal(t, test.wantProblems, strings.Join(problems, ", "), checkstest.RenderFindings(findings))
+				require.Equal(t, test.wantProblems, listWithStatus(findings, checks.Fail, checks.Warn), checkstest.RenderFindings(findings))
 				require.Contains(t, checkstest.RenderFindings(findings), test.wantText)
 			})
 		})
@@ -192,4 +221,72 @@ func judgeInProcess(t *testing.T, options fakes3.Options) []checks.Finding {
 	findings, _ := judge(mailstore.scope,
 		checks.NewObservations(runProbes(t.Context(), t, mailstore, endpointProbe, bucketProbe)))
 	return foldConsequences(findings)
+}
+
+// listWithStatus returns the findings with one of the statuses, such as "fail s3.bucket, warn s3.writes".
+func listWithStatus(findings []checks.Finding, statuses ...checks.Status) string {
+	var listed []string
+	for _, finding := range findings {
+		if slices.Contains(statuses, finding.Status) {
+			listed = append(listed, string(finding.Status)+" "+finding.Check.ID)
+		}
+	}
+	return strings.Join(listed, ", ")
+}
+
+// Whatever a server that is no S3 API sends, it gets one failure and nothing is left unexplained.
+func TestOtherServersGetOneFailure(t *testing.T) {
+	bodies := []string{"", "<html><title>Welcome</title></html>", `{"status": "OK"}`, "<Health><Status>OK</Status></Health>"}
+
+	for _, status := range []int{200, 204, 301, 400, 401, 404, 405, 500, 501} {
+		for _, body := range bodies {
+			synctest.Test(t, func(t *testing.T) {
+				findings := judgeInProcess(t, fakes3.Options{Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
+					return writeResponse(w, status, body)
+				}})
+				require.Equal(t, "fail s3.endpoint", listWithStatus(findings, checks.Fail, checks.Warn, checks.Unknown), "%d %s", status, body)
+			})
+		}
+	}
+}
+
+func TestOldVersions(t *testing.T) {
+	expiring := func(filter, limits string) string {
+		return lifecycleRuleXML("old", "<Filter>"+filter+"</Filter><NoncurrentVersionExpiration>"+limits+"</NoncurrentVersionExpiration>")
+	}
+	const day, quarter, longer = "<NoncurrentDays>1</NoncurrentDays>", "<NoncurrentDays>90</NoncurrentDays>", "<NoncurrentDays>91</NoncurrentDays>"
+
+	tests := map[string]struct {
+		options fakes3.Options
+		isFreed bool
+	}{
+		"after a day":           {fakes3.Options{Lifecycle: expiring("<Prefix></Prefix>", day)}, true},
+		"at the limit":          {fakes3.Options{Lifecycle: expiring("", quarter)}, true},
+		"by the sooner rule":    {fakes3.Options{Lifecycle: expiring("", longer) + expiring("", day)}, true},
+		"too late":              {fakes3.Options{Lifecycle: expiring("", longer)}, false},
+		"under a prefix":        {fakes3.Options{Lifecycle: expiring("<Prefix>logs/</Prefix>", day)}, false},
+		"with a tag":            {fakes3.Options{Lifecycle: expiring("<Tag><Key>a</Key></Tag>", day)}, false},
+		"except for the newest": {fakes3.Options{Lifecycle: expiring("", day+"<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")}, false},
+		"by a disabled rule":    {fakes3.Options{Lifecycle: strings.Replace(expiring("", day), "Enabled", "Disabled", 1)}, false},
+		"with object lock":      {fakes3.Options{Lifecycle: expiring("", day), ObjectLock: true}, false},
+		"with an unknown lock": {
+			fakes3.Options{Lifecycle: expiring("", day), Deny: denyActions("s3:GetBucketObjectLockConfiguration")}, false,
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test.options.Versioning = true
+				findings := judgeInProcess(t, test.options)
+
+				if test.isFreed {
+					require.Empty(t, listWithStatus(findings, checks.Fail, checks.Warn, checks.Unknown))
+					require.Contains(t, checkstest.RenderFindings(findings), "is versioned, and a lifecycle rule deletes old versions")
+				} else {
+					require.Equal(t, "warn s3.bucket", listWithStatus(findings, checks.Fail, checks.Warn, checks.Unknown))
+				}
+			})
+		})
+	}
 }

@@ -55,6 +55,10 @@ func TestFaults(t *testing.T) {
 		"plain-http":   {},
 		"wrong-secret": {options: fakes3.Options{TLS: true}, mailstore: withSecret(secretRef, "not the secret")},
 		"unknown-key":  {options: fakes3.Options{TLS: true}, mailstore: withSecret(accessRef, "AKIDNOBODY")},
+		"temporary-keys": {
+			options:   fakes3.Options{TLS: true, AccessKey: "AKIDPERMANENT"},
+			mailstore: withSecret(platform.SecretRef{Env: sessionTokenVariable}, "the-session-token"),
+		},
 		"no-secret": {
 			options:   fakes3.Options{TLS: true},
 			mailstore: func(p *testMailstore) { p.host.Secret = fakeSecretLookup(nil) },

@@ -4,6 +4,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -18,7 +19,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 	for result := range endpointProbe.Results(observations) {
 		endpoint := newEndpointResult(result, buckets)
-		findings = append(findings, endpoint.judgeEndpoint(), endpoint.judgeClock())
+		reachability := endpoint.judgeEndpoint()
+		if reachability.Status != checks.Fail {
+			reachability.Marks.SetCaveat(s3host.ExplainStyle(result.Target.Ask))
+		}
+		findings = append(findings, reachability, endpoint.judgeClock())
 	}
 	for _, bucket := range buckets {
 		findings = append(findings, bucket.judge(scope)...)
@@ -34,7 +39,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	findings = append(findings, judgeBucketSharing(scope, observations)...)
 
 	for result := range benchmarkProbe.Results(observations) {
-		findings = append(findings, judgeBenchmark(BenchmarkLimits(scope), result)...)
+		findings = append(findings, judgeBenchmark(scope, result)...)
 	}
 	return carbonio.AddCommandCauses(findings), nil
 }

@@ -12,13 +12,13 @@ import (
 type benchmarkResult = checks.ProbeResult[benchmarkParams, benchmarkData]
 
 // judgeBenchmark returns one finding for each criterion of the benchmark: throughput, time to first byte and stability.
-func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Finding {
+func judgeBenchmark(scope checks.Scope, result benchmarkResult) []checks.Finding {
 	target := result.Target.Name
 	data, _ := result.Data()
 
 	var verdicts []s3bench.Verdict
 	if data.Result != nil && len(data.Result.Config.Sizes) > 0 {
-		verdicts = s3bench.Judge(*data.Result, limits)
+		verdicts = s3bench.Judge(*data.Result, BenchmarkLimits(scope))
 	}
 
 	var findings []checks.Finding
@@ -38,7 +38,7 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 		case i < 0:
 			findings = append(findings, check.Unknown(result, target, "the benchmark has no result for this check"))
 		default:
-			findings = append(findings, verdictToFinding(check, result, *data.Result, verdicts[i]))
+			findings = append(findings, verdictToFinding(scope, check, result, *data.Result, verdicts[i]))
 		}
 	}
 	return findings
@@ -46,7 +46,7 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 
 // verdictToFinding converts a verdict of the s3bench package into a finding of the check.
 func verdictToFinding(
-	check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict,
+	scope checks.Scope, check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict,
 ) checks.Finding {
 	target := result.Target.Name
 	// The message contains measured values, which differ in every run. The type checks.Amount marks such text, so that
@@ -60,10 +60,8 @@ func verdictToFinding(
 			Want("%s", verdict.Want)
 	case verdict.Verdict == s3bench.VerdictBelowPolicy:
 		finding = check.Fail(result, target, "in the bucket %s, %s", target, message).Got("%s", checks.Amount(verdict.Seen)).
-			Want("%s", verdict.Want)
-		if bucket := result.Target.Ask.Bucket; bucket.IsFromFlags {
-			finding = finding.WithRemedy(fixSlowStorage(bucket))
-		}
+			Want("%s", verdict.Want).
+			WithRemedy(fixSlowStorage(scope, result.Target.Ask.Bucket))
 	case run.Stopped != "":
 		finding = check.Unknown(result, target, "the benchmark ended early because %s; %s", run.Stopped, message)
 	default:

@@ -43,7 +43,7 @@ func (b bucketResult) judge(scope checks.Scope) []checks.Finding {
 		summary.With(b.judgeBucket(), b.Target.Ask.Bucket),
 		b.judgeLifecycle(),
 		b.judgeOperations(),
-		b.judgePermissions(),
+		b.judgePermissions(scope),
 		b.judgeIntegrity(),
 		b.judgeConsistency(),
 		b.judgeWriteTime(time.Duration(maxWriteTimeSetting.Value(scope))),
@@ -97,7 +97,7 @@ func (d bucketData) notS3Reason() string {
 	}
 
 	first := d.Steps[0]
-	if first.NotS3 && !first.isServerError() || d.refusesEverythingAlike() && !d.forbidsEverything() {
+	if first.lacksS3Answer() || d.refusesEverythingAlike() && !d.forbidsEverything() {
 		return first.Error
 	}
 	return ""
@@ -208,6 +208,10 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 		remedy = remedy.Then(checks.Fixf("If the keys are correct, make sure that no proxy changes the Host header."))
 	}
 
+	if reason != accountBlockedReason {
+		remedy = b.temporaryKeysRemedy().Or(remedy)
+	}
+
 	message := checks.Textf("the object storage denies all requests signed with the S3 keys")
 	if reason != "" {
 		message = checks.Textf("S3 authentication failed because %s", reason)
@@ -216,6 +220,16 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 		Got("%s", first.Error).
 		Want("valid keys in %s and %s", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
+}
+
+// temporaryKeysRemedy returns the remedy for refused keys that may need a session token, or nil if there is no token.
+// It has no command, because Amazon's CLI sends the token and would succeed.
+func (d bucketData) temporaryKeysRemedy() checks.Remedy {
+	if !d.HasSessionToken {
+		return nil
+	}
+	return checks.Fixf("Test with the permanent keys that Carbonio will get. %s is set, but is not used, "+
+		"so temporary keys are refused.", sessionTokenVariable)
 }
 
 // judgeBucket judges whether the bucket accepts data and has no settings that Carbonio does not expect.
@@ -241,6 +255,10 @@ func (b bucketResult) judgeBucket() checks.Finding {
 		return bucketCheck.CouldNotCheck(b, target, "%s", wordError(b.Steps[0].Error)).CausedBy(permissionsCheck.Ref(target))
 	}
 
+	if b.acceptsNoWrite() {
+		return b.judgeFailedWrites()
+	}
+
 	if problems, remedy := b.unexpectedSettings(); len(problems) > 0 {
 		return bucketCheck.Warn(b, target, "%s", problems[0]).
 			Got("%s", problems).
@@ -251,6 +269,10 @@ func (b bucketResult) judgeBucket() checks.Finding {
 		return bucketCheck.Pass(b, target, "the bucket %s exists, but the access keys cannot read its %s settings", target,
 			english.List(b.unknownBucketProperties())).
 			WithEvidence("not seen", "%s", unknown)
+	}
+	if days, expires := b.oldVersionLifetime(); expires && b.isVersioned() {
+		return bucketCheck.Pass(b, target, "the bucket %s exists and is versioned, and a lifecycle rule deletes old versions after %s",
+			target, english.Count(days, "day"))
 	}
 	return bucketCheck.Pass(b, target, "the bucket %s exists, and has no versioning or object lock", target)
 }
@@ -275,29 +297,34 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy checks.Remedy) {
 	name := b.Target.Ask.Bucket
 
-	// Prefer the bucket's versioning setting. Only if that setting cannot be read does a version ID on the test object
-	// count as proof of versioning. The ID is weaker evidence: the S3 server Garage assigns IDs but keeps no versions.
-	versioned := b.Versioning == "Enabled" || b.Versioned && slices.Contains(b.UnreadProperties, propertyVersioning)
+	_, versionsExpire := b.oldVersionLifetime()
+	keepsVersions := b.isVersioned() && !versionsExpire
 
 	if b.Lock {
 		problems = append(problems,
 			checks.Textf("the bucket uses object lock, so deleted mail is kept until its retention period ends"))
 		remedy = checks.Fixf("Object lock cannot be turned off, so create a new bucket without it. " +
 			"Keep the old bucket until its mail has been moved.")
-	} else if versioned {
-		remedy = checks.Fixf("Suspend versioning for the bucket %s, unless a backup or replication "+
-			"relies on it. Objects that are deleted afterward cannot be restored.", name)
+	} else if keepsVersions {
+		remedy = checks.Fixf("Add a lifecycle rule that deletes all old versions in the bucket %s within %d days. Or suspend "+
+			"versioning, unless a backup or replication relies on it. Deleted objects can then no longer be restored.", name, maxOldVersionDays)
 	}
-	if versioned {
+	if keepsVersions {
 		problems = append(problems, checks.Textf("the bucket is versioned, so deleted mail still takes up space"))
 	}
 
 	if throttled := xslices.Filter(b.Steps, func(step stepOutcome) bool { return step.Throttled }); len(throttled) > 0 {
 		problems = append(problems,
 			checks.Textf("the object storage throttled %d of %d requests (%s)", len(throttled), len(b.Steps), throttled[0].formatStatus()))
-		remedy = remedy.Then(checks.Fixf("On the object storage, raise the request rate limits for these access keys."))
+		remedy = remedy.Then(fixThrottling)
 	}
 	return problems, remedy
+}
+
+// isVersioned reports whether the bucket keeps old versions. A version ID on the test object counts only if the setting
+// cannot be read, because the S3 server Garage assigns IDs but keeps no versions.
+func (d bucketData) isVersioned() bool {
+	return d.Versioning == "Enabled" || d.Versioned && slices.Contains(d.UnreadProperties, propertyVersioning)
 }
 
 // unknownBucketProperties returns the names of the properties "versioning" and "object lock" if they could not be read.

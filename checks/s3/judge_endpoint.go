@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -65,18 +66,8 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 	}
 
 	for _, bucket := range e.buckets {
-		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := byOrigin(e.Target.Ask,
-				checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do not use the address of a management console or a web server."),
-				checks.Fixf("Set --endpoint to the address and port of the S3 API. Do not use the address of a management console or a web server.")).
-				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
-			message := byOrigin(e.Target.Ask,
-				checks.Textf("the configured object storage endpoint %s is not an S3 API", target),
-				checks.Textf("the endpoint %s is not an S3 API", target))
-			return endpointCheck.Fail(bucket, target, "%s", message).
-				Got("%s", reason).
-				Want("an S3 response").
-				WithRemedy(remedy)
+		if bucket.notS3Reason() != "" {
+			return e.judgeMissingAPI(bucket)
 		}
 	}
 
@@ -102,21 +93,57 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		checks.Amount(english.All(len(e.Addresses))), target, e.earliestExpiryDate())
 }
 
+// judgeMissingAPI returns the failure of an endpoint that responds, but does not serve the bucket's S3 requests.
+func (e endpointResult) judgeMissingAPI(bucket bucketResult) checks.Finding {
+	target, config := e.Target.Name, e.Target.Ask
+
+	if bucket.Steps[0].IgnoredHostname && e.hostname() != hostnameOf(config.Endpoint) {
+		return endpointCheck.Fail(bucket, target, "the object storage does not recognize the bucket by its hostname %s", e.hostname()).
+			Got("%s", bucket.notS3Reason()).
+			WithRemedy(byOrigin(config,
+				checks.Fixf("Enable path_style in the configuration. Carbonio will need path style too."),
+				checks.Fixf("Add --path-style. Carbonio will need path style too.")))
+	}
+
+	remedy := byOrigin(config,
+		checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do not use the address of a management console or a web server."),
+		checks.Fixf("Set --endpoint to the address and port of the S3 API. Do not use the address of a management console or a web server.")).
+		InspectHere("curl -sSi %s/", config.Endpoint)
+	message := byOrigin(config,
+		checks.Textf("the configured object storage endpoint %s is not an S3 API", target),
+		checks.Textf("the endpoint %s is not an S3 API", target))
+	return endpointCheck.Fail(bucket, target, "%s", message).
+		Got("%s", bucket.notS3Reason()).
+		Want("an S3 response").
+		WithRemedy(remedy)
+}
+
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
 	finding := endpointCheck.Fail(e, e.Target.Name, "the hostname of the object storage at %s does not resolve%s",
 		e.Target.Name, errortext.LookupSuffix(e.ResolveErr))
 
-	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
-	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
-		return finding.WithRemedy(byOrigin(e.Target.Ask,
-			checks.Fixf("Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured),
-			checks.Fixf("Add --path-style, unless the bucket should have a separate hostname under %s. If that does not help, correct --endpoint.", configured)))
+	// With flags, path style is chosen if it helps, so the endpoint's own name does not resolve either.
+	bucket := e.Target.Ask
+	endpointHost := hostnameOf(bucket.Endpoint)
+	if !bucket.IsFromFlags && endpointHost != e.hostname() {
+		return finding.WithRemedy(checks.Fixf(
+			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", endpointHost))
 	}
+
 	return finding.
-		WithRemedy(byOrigin(e.Target.Ask,
+		WithRemedy(byOrigin(bucket,
 			checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup."),
 			checks.Fixf("Correct --endpoint or add its hostname to DNS, then test the lookup.")).
-			InspectHere("getent ahosts %s", e.hostname()))
+			InspectHere("getent ahosts %s", endpointHost))
+}
+
+// hostnameOf returns the hostname in a URL, or "" if the URL is invalid.
+func hostnameOf(endpoint string) string {
+	parsed, err := url.Parse(endpoint)
+	if err != nil {
+		return ""
+	}
+	return parsed.Hostname()
 }
 
 // findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/s3bench/store"
 )
 
@@ -71,6 +72,23 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 			"the lifecycle rules do not affect mail").Got("%s", evidence)
 	}
 	return lifecycleCheck.Pass(b.Proof().AcceptPartial(), target, "no lifecycle rule is enabled")
+}
+
+// maxOldVersionDays is the longest time for which deleted mail may take up space without a warning.
+const maxOldVersionDays = 90
+
+// oldVersionLifetime returns the days after which the rules delete the old versions of all objects, and whether that
+// frees their space in time. It may not if the bucket has object lock, which overrides the rules.
+func (d bucketData) oldVersionLifetime() (days int, expires bool) {
+	rules := xslices.Filter(d.Rules, func(rule store.LifecycleRule) bool {
+		return rule.Prefix == "" && !rule.Limited && rule.OldVersionDays > 0
+	})
+	if len(rules) == 0 || d.Lock || slices.Contains(d.UnreadProperties, propertyObjectLock) {
+		return 0, false
+	}
+
+	days = slices.Min(xslices.Map(rules, func(rule store.LifecycleRule) int { return rule.OldVersionDays }))
+	return days, days <= maxOldVersionDays
 }
 
 // inspectTieringRemedy returns a remedy that lists the bucket's optional archive tiers, from which objects must be

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
@@ -163,7 +162,7 @@ func (d bucketData) auditPermissions() permissionsAudit {
 }
 
 // judgePermissions judges whether the credentials allow every required action, and whether the cleanup succeeded.
-func (b bucketResult) judgePermissions() checks.Finding {
+func (b bucketResult) judgePermissions(scope checks.Scope) checks.Finding {
 	target := b.Target.Name
 	arn := "arn:aws:s3:::" + b.Target.Ask.Bucket
 	audit := b.auditPermissions()
@@ -175,8 +174,8 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		// A console's port may deny everything too, and only the server's sentence tells the two apart.
 		finding = permissionsCheck.Fail(b, target, "every request to the bucket %s is denied; %s", target, wordError(audit.firstDenial)).
 			Want("permission for every action").
-			WithRemedy(checks.Fixf("Make sure that the endpoint has the port of the S3 API, and not that of a console. If it has, "+
-				"allow %s on %s and %[2]s/*.", denied, arn))
+			WithRemedy(b.temporaryKeysRemedy().Then(checks.Fixf("Make sure that the endpoint has the port of the S3 API, and not "+
+				"that of a console. If it has, allow %s on %s and %[2]s/*.", denied, arn)))
 	case denied != "":
 		finding = permissionsCheck.Fail(b, target, "the access keys for the bucket %s lack the %s; %s",
 			target, english.Named("permission", audit.deniedActions), wordError(audit.firstDenial)).
@@ -194,7 +193,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		}
 		finding = permissionsCheck.Warn(b, target, "the test objects could not be deleted from the bucket %s", target).
 			CausedBy(consistencyCheck.Ref(target)).
-			WithRemedy(remedy.Run("carbonio-check s3bench clean %s", benchmarkFlags(b.Target.Ask)))
+			WithRemedy(remedy.Run("%s", cleanCommand(scope, b.Target.Ask)))
 	default:
 		return permissionsCheck.Pass(b, target, "the access keys allow these operations: PUT, GET, HEAD, LIST, DELETE and multipart upload")
 	}
@@ -267,28 +266,4 @@ func (b bucketResult) judgeReadBack(
 			CausedBy(causes...)
 	}
 	return check.Pass(b, target, "%s", passMessage)
-}
-
-// judgeWriteTime judges the median time of the probe's small writes.
-func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
-	target := b.Target.Name
-	if len(b.WriteMillis) == 0 {
-		return writeTimeCheck.Skip(b, target, "the write time was not measured")
-	}
-
-	median := b.medianWriteTime()
-
-	var finding checks.Finding
-	switch put, _ := b.findStep(stepPut); {
-	case median > limit:
-		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s, which exceeds the limit of %s",
-			median, limit).
-			Got("%s", median).
-			Want("at most %s (%s)", limit, maxWriteTimeSetting.Key)
-	case !put.succeeded():
-		return writeTimeCheck.Skip(b, target, "the test object could not be written")
-	default:
-		finding = writeTimeCheck.Pass(b, target, "writing a small object takes %s", max(median, time.Millisecond))
-	}
-	return finding.WithMeasurement(writeTimeMetric, median.Seconds())
 }

@@ -54,7 +54,7 @@ func TestBenchmarkMeasurements(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			finding := verdictToFinding(test.check, benchmarkResult{}, s3bench.Result{},
+			finding := verdictToFinding(checks.Scope{}, test.check, benchmarkResult{}, s3bench.Result{},
 				s3bench.Verdict{Value: test.value})
 			require.Equal(t, test.want, finding.Measurements)
 		})

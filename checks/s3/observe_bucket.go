@@ -25,6 +25,8 @@ const (
 	// It gives the server a moment to finish a restart or a leader election.
 	retryDelay = 500 * time.Millisecond
 
+	// firstWriteRequests is the number of requests in the first write, because the run's manifest precedes the object.
+	firstWriteRequests = 2
 	// probeObjectSize is the size of the test object, which resembles a mail with a small picture.
 	probeObjectSize = 64 << 10
 	// uploadPartSize is the smallest part size that S3 allows. It exceeds the 1 MiB that nginx accepts by default.
@@ -56,11 +58,15 @@ type bucketData struct {
 	UnreadProperties []string `json:"unread,omitempty"`
 	// Leftovers lists the objects that the probe wrote but could not delete.
 	Leftovers []string `json:"left,omitempty"`
-	// WriteMillis holds the time of each small write that succeeded, or that was still running when its step timed out.
+	// ReadMillis is the time for the first listing and the bucket's properties. Releases before 0.9.0 did not record it.
+	ReadMillis int64 `json:"read_millis,omitempty"`
+	// WriteMillis holds the time of each small write that succeeded. Releases before 0.9.0 also recorded a timeout here.
 	WriteMillis []int64 `json:"write_ms,omitempty"`
 	// PortDropped is set if a proxy seems to remove the port from the Host header. The server then rejects a request
 	// that is signed for "host:port", but accepts a request that is signed for "host".
 	PortDropped bool `json:"port_dropped,omitempty"`
+	// HasSessionToken is set if the first request failed while the environment had a session token.
+	HasSessionToken bool `json:"has_session_token,omitempty"`
 }
 
 // These constants name the bucket properties that can appear in UnreadProperties.
@@ -138,7 +144,10 @@ func observeBucket(ctx context.Context, host checks.Host, target bucketTarget) (
 	if session.runReadOnlySteps(ctx) {
 		session.runWithCleanup(ctx, session.runWriteSteps)
 	}
-	if session.data.Steps[0].Code == codeSignatureMismatch {
+
+	first := session.data.Steps[0]
+	session.data.HasSessionToken = !first.succeeded() && hasSessionToken(host)
+	if first.Code == codeSignatureMismatch {
 		session.data.PortDropped = acceptsSignatureWithoutPort(ctx, host, target.Ask)
 	}
 	return session.data, session.probeError(ctx)
@@ -150,14 +159,21 @@ type stepFunc func(context.Context) (mismatch string, err error)
 
 // runStep runs a step, records its outcome and returns it. It retries once after a server error or a lost connection.
 func (s *bucketSession) runStep(ctx context.Context, name string, run stepFunc) stepOutcome {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	timeout := stepTimeout
+	if name == stepPut {
+		timeout *= firstWriteRequests
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	mismatch, err := run(ctx)
 	storeErr, _ := errors.AsType[*store.Error](err)
 	isTransient := newStepOutcome(name, err).isServerError() || storeErr != nil && storeErr.IsConnectionLost()
 	if isTransient && xtime.Sleep(ctx, retryDelay) {
-		mismatch, err = run(ctx)
+		// If the retry runs out of time, the first error says more.
+		if retryMismatch, retryErr := run(ctx); !errors.Is(retryErr, context.DeadlineExceeded) {
+			mismatch, err = retryMismatch, retryErr
+		}
 	}
 	if checks.IsResourceExhausted(err) {
 		s.localErr = err
@@ -187,6 +203,7 @@ func (s *bucketSession) runWithCleanup(ctx context.Context, write func(context.C
 
 // runReadOnlySteps lists the bucket and reads its properties. It reports whether it is safe to write to the bucket.
 func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
+	start := time.Now()
 	listing := s.runStep(ctx, stepList, func(ctx context.Context) (string, error) {
 		return "", s.client.VerifyAccess(ctx)
 	})
@@ -195,6 +212,7 @@ func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
 	}
 
 	s.readProperties(ctx)
+	s.data.ReadMillis = time.Since(start).Milliseconds()
 	return s.data.unsafeToWriteReason() == "" && ctx.Err() == nil
 }
 
@@ -302,21 +320,20 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 }
 
 func (s *bucketSession) putProbeObject(ctx context.Context, body []byte) error {
-	// The first write is two requests, because the run's manifest is written before the object.
-	return s.timeWrite(ctx, 2, func() error {
+	return s.timeWrite(firstWriteRequests, func() error {
 		info, err := s.namespace.Put(ctx, probeObjectName, bytes.NewReader(body), int64(len(body)))
 		s.data.Versioned = info.VersionID != "" && info.VersionID != "null"
 		return err
 	})
 }
 
-// timeWrite calls write, which sends the given number of small objects, and records the time for each object.
-// A write that runs out of time is recorded too, because it would have taken at least as long.
-func (s *bucketSession) timeWrite(ctx context.Context, objects int64, write func() error) error {
+// timeWrite calls write, which sends the given number of small objects, and records the time for each object
+// if it succeeds.
+func (s *bucketSession) timeWrite(objects int64, write func() error) error {
 	start := time.Now()
 	err := write()
 
-	if err == nil || errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if err == nil {
 		s.data.WriteMillis = append(s.data.WriteMillis, time.Since(start).Milliseconds()/objects)
 	}
 	return err
@@ -331,7 +348,7 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 	}
 
 	var part store.UploadedPart
-	err = s.timeWrite(ctx, 1, func() (err error) {
+	err = s.timeWrite(1, func() (err error) {
 		part, err = s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(body), int64(len(body)))
 		return err
 	})
@@ -348,7 +365,7 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 // verifyChecksumPut writes an object with a checksum and reads it back.
 // A server that does not support HTTP trailers may store the trailer as part of the content.
 func (s *bucketSession) verifyChecksumPut(ctx context.Context, body []byte, inTrailer bool) (mismatch string, err error) {
-	err = s.timeWrite(ctx, 1, func() error {
+	err = s.timeWrite(1, func() error {
 		return s.namespace.PutWithChecksum(ctx, checksumObjectName, body, inTrailer)
 	})
 	if err != nil {

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 	"carbonio-check/s3bench/store"
 )
 
@@ -35,10 +37,18 @@ func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) 
 		Region:    bucket.Region,
 		PathStyle: bucket.PathStyle,
 		CAPEM:     caPEM,
-		AccessKey: accessKey,
-		SecretKey: secretKey,
+		AccessKey: strings.TrimFunc(accessKey, text.IsInvisible),
+		SecretKey: strings.TrimFunc(secretKey, text.IsInvisible),
 		Dial:      host.Network.Dial,
 	})
+}
+
+// sessionTokenVariable holds the third part of temporary keys. The token is never sent, because Carbonio takes only two.
+const sessionTokenVariable = "AWS_SESSION_TOKEN"
+
+func hasSessionToken(host checks.Host) bool {
+	_, err := host.Secret(platform.SecretRef{Env: sessionTokenVariable})
+	return err == nil
 }
 
 // explainMissingKey returns the error for a key that could not be read, with where the user gives that key.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/platform"
 )
 
@@ -35,6 +36,30 @@ func TestFixRepeatsTheFlags(t *testing.T) {
 		IsFromFlags: true,
 	}
 
-	require.Contains(t, fixSlowStorage(bucket).String(),
+	require.Contains(t, fixSlowStorage(checks.Scope{}, bucket).String(),
 		"s3bench --endpoint https://s3.example.com --bucket mail --ca-file '/etc/our ca.pem' --secret-key-file /root/s3.key --path-style")
+}
+
+func TestFixRepeatsTheConfiguration(t *testing.T) {
+	configured := platform.Bucket{Endpoint: "https://s3.example.com", Bucket: "mail"}
+	fromFlags := platform.Bucket{Endpoint: "https://s3.example.com", Bucket: "mail", IsFromFlags: true}
+
+	tests := []struct {
+		paths   []string
+		buckets []platform.Bucket
+		want    string
+	}{
+		{[]string{"our limits.yaml"}, []platform.Bucket{fromFlags}, "s3bench -c 'our limits.yaml' --endpoint https://s3.example.com --bucket mail\n"},
+		{[]string{"site.yaml"}, []platform.Bucket{configured}, "s3bench -c site.yaml\n"},
+		{[]string{"site.yaml"}, []platform.Bucket{configured, {Bucket: "backup"}}, "s3bench -c site.yaml --bucket mail\n"},
+		{[]string{"limits.yaml", "site.yaml"}, []platform.Bucket{configured}, "s3 --benchmark -c limits.yaml -c site.yaml\n"},
+	}
+
+	for _, test := range tests {
+		scope := checks.Scope{Settings: checks.Settings{}}
+		BucketsSetting.Set(scope.Settings, test.buckets)
+		invocation.ConfigPaths.Set(&scope.Inputs, test.paths)
+
+		require.Contains(t, fixSlowStorage(scope, test.buckets[0]).String(), "carbonio-check "+test.want)
+	}
 }

@@ -249,10 +249,10 @@ var credentialsCheck = &checks.Check{
 
 var bucketCheck = &checks.Check{
 	ID:       checkid.S3Bucket,
-	Title:    "The bucket exists, accepts data, and has no versioning or object lock",
+	Title:    "The bucket exists, accepts data, and frees the space of deleted mail",
 	Headline: checks.Headline{Problem: "an S3 bucket is unfit for mail", Repair: "the S3 bucket is usable now"},
-	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in a bucket with versioning or " +
-		"object lock. Carbonio does not create the bucket itself.",
+	Why: "Carbonio needs a bucket that accepts new mail and frees the space of deleted mail. Object lock keeps that space in " +
+		"use, and so do old versions that no rule deletes. Carbonio does not create the bucket itself.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
@@ -265,6 +265,10 @@ var bucketCheck = &checks.Check{
 	Components: mailstoreComponentList,
 	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
+	Limits: []string{
+		fmt.Sprintf("Versioning is accepted if a lifecycle rule for the whole bucket deletes all old versions within %d days. "+
+			"The keys must be allowed to read the lifecycle rules and the object lock setting.", maxOldVersionDays),
+	},
 }
 
 var lifecycleCheck = &checks.Check{
@@ -434,9 +438,9 @@ var carbonioConnectionCheck = &checks.Check{
 	Probes:     carbonioProbeList,
 }
 
-const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
+const benchmarkCommand = "carbonio-check s3bench -c " + sampleConfigPath
 
-var slowStorageRemedy = fixSlowStorage(platform.Bucket{})
+var slowStorageRemedy = fixSlowStorage(checks.Scope{}, platform.Bucket{})
 
 var readRateMetric = &checks.Metric{
 	Name: "s3_read_bytes_per_second",

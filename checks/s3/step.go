@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/s3bench/store"
 )
 
@@ -48,6 +49,9 @@ var requiredSteps = []struct{ step, action string }{
 // optionalSteps lists the requests that Amazon's SDK may send, by default or on demand.
 // It is not documented whether Carbonio's use of the SDK sends them.
 var optionalSteps = []string{stepHeaderChecksum, stepTrailerChecksum, stepDeleteMany}
+
+// writeSteps lists the steps that send an object's content.
+var writeSteps = []string{stepPut, stepUploadPart, stepCompleteUpload, stepHeaderChecksum, stepTrailerChecksum}
 
 // readBackSteps lists the required steps that read an object which the probe has just written.
 var readBackSteps = []string{stepGet, stepHead, stepGetRanges, stepCompleteUpload}
@@ -97,6 +101,8 @@ type stepOutcome struct {
 	// NotS3 is set if the response did not come from an S3 API.
 	NotS3     bool `json:"alien,omitempty"`
 	Throttled bool `json:"throttled,omitempty"`
+	// IgnoredHostname is set if the server did not take the bucket's name from the hostname.
+	IgnoredHostname bool `json:"ignored_hostname,omitempty"`
 	// Full is set if the storage has no space left or the bucket is over its quota.
 	Full bool `json:"full,omitempty"`
 	// Mismatch describes how the response differs from the data that was written.
@@ -116,6 +122,7 @@ func newStepOutcome(name string, err error) stepOutcome {
 		outcome.Status = storeErr.Status
 		outcome.Region = storeErr.Region
 		outcome.NotS3 = storeErr.Alien
+		outcome.IgnoredHostname = errors.Is(err, s3host.ErrIgnored)
 		outcome.Throttled = storeErr.IsThrottled()
 		outcome.Full = storeErr.IsStorageFull()
 	}
@@ -132,6 +139,13 @@ func (s stepOutcome) isAccessDenied() bool {
 // isServerError reports whether the server failed for an internal reason, other than throttling or lack of space.
 func (s stepOutcome) isServerError() bool {
 	return store.IsServerFault(s.Status, s.Code) && !s.Throttled && !s.Full
+}
+
+// lacksS3Answer reports whether the response to a listing shows that the server has no S3 API. A 404 does so unless it
+// has an error code, as for a missing bucket. Throttling and a server error may come from a proxy in front of S3.
+func (s stepOutcome) lacksS3Answer() bool {
+	isBare404 := s.Status == http.StatusNotFound && s.Code == ""
+	return (s.NotS3 || isBare404) && !s.isServerError() && !s.Throttled
 }
 
 // isBodylessHead reports whether the step was a HEAD request, whose response has a status but no error code.

@@ -3,11 +3,11 @@ package s3
 import (
 	"cmp"
 	"net"
-	"net/netip"
 	"net/url"
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -101,11 +101,7 @@ func bucketAddress(bucket platform.Bucket) string {
 		return bucket.Endpoint
 	}
 
-	host := endpoint.Hostname()
-	if _, err := netip.ParseAddr(host); err != nil && host != "localhost" && !bucket.PathStyle {
-		host = bucket.Bucket + "." + host
-	}
-
+	host := s3host.Of(endpoint.Hostname(), bucket.Bucket, bucket.PathStyle)
 	defaultPort := map[string]string{"http": "80", "https": "443"}[endpoint.Scheme]
 	return net.JoinHostPort(host, cmp.Or(endpoint.Port(), defaultPort))
 }

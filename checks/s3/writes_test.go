@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"io"
 	"net/http"
 	"slices"
 	"testing"
@@ -20,10 +21,10 @@ func TestWriteTime(t *testing.T) {
 		isOnce bool
 		want   checks.Status
 	}{
-		"at the limit":          {delay: time.Second, want: checks.Pass},
-		"one slow write":        {delay: 5 * time.Second, isOnce: true, want: checks.Pass},
-		"every write is slow":   {delay: 3 * time.Second, want: checks.Warn},
-		"first write times out": {delay: 6 * time.Second, want: checks.Warn},
+		"at the limit":             {delay: time.Second, want: checks.Pass},
+		"one slow write":           {delay: 5 * time.Second, isOnce: true, want: checks.Pass},
+		"every write is slow":      {delay: 3 * time.Second, want: checks.Warn},
+		"every write is very slow": {delay: 6 * time.Second, want: checks.Warn},
 	}
 
 	for name, test := range tests {
@@ -46,6 +47,45 @@ func TestWriteTime(t *testing.T) {
 
 				i := slices.IndexFunc(findings, func(finding checks.Finding) bool { return finding.Check == writeTimeCheck })
 				require.Equal(t, test.want, findings[i].Status, findings[i].Message)
+			})
+		})
+	}
+}
+
+// However the writes fail, the bucket gets one failure, and no write gets a time.
+func TestNoWriteSucceeds(t *testing.T) {
+	hang := func(_ http.ResponseWriter, r *http.Request) bool {
+		_, _ = io.Copy(io.Discard, r.Body)
+		<-r.Context().Done()
+		return true
+	}
+	failLate := func(w http.ResponseWriter, r *http.Request) bool {
+		time.Sleep(10 * time.Second) // SeaweedFS 4.18 takes at least this long without a writable volume.
+		return refuseRequests("", 500, "InternalError", "").Intercept(w, r)
+	}
+
+	tests := map[string]struct {
+		write       func(http.ResponseWriter, *http.Request) bool
+		readLatency time.Duration
+		want        string
+	}{
+		"no response":       {write: hang, want: "fail s3.bucket"},
+		"a late error":      {write: failLate, want: "fail s3.bucket"},
+		"a lost connection": {write: func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) }, want: "fail s3.bucket"},
+		"a bare 404":        {write: func(w http.ResponseWriter, _ *http.Request) bool { return writeResponse(w, 404, "") }, want: "fail s3.bucket"},
+		"a slow link":       {write: hang, readLatency: 2 * time.Second},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				findings := judgeInProcess(t, fakes3.Options{Latency: test.readLatency, Intercept: func(w http.ResponseWriter, r *http.Request) bool {
+					return r.Method == http.MethodPut && test.write(w, r)
+				}})
+
+				require.Equal(t, test.want, listWithStatus(findings, checks.Fail, checks.Warn))
+				require.Equal(t, test.want == "", listWithStatus(findings, checks.Unknown) != "")
+				require.NotRegexp(t, `takes|s3_write_seconds`, checkstest.RenderFindings(findings))
 			})
 		})
 	}

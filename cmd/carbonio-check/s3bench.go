@@ -75,6 +75,7 @@ func addBucketFlags(cmd *cobra.Command, opts *bench.BucketOptions) {
 	flags.StringVarP(&opts.ConfigPath, "config", "c", "",
 		"Read the buckets and requirements from the YAML file `FILE`. Default: the file in $"+config.DefaultFileVariable)
 	opts.ConfigPath = os.Getenv(config.DefaultFileVariable)
+	opts.SystemConfigPath = systemConfigPath
 
 	defineBucketFlags(flags, &opts.Flags, "Use the bucket `NAME`. This flag is required if the configuration lists more than one bucket")
 }

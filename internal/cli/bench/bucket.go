@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"path/filepath"
 
 	"carbonio-check/checks"
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/internal/cli/bucketflags"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"
@@ -16,7 +18,9 @@ import (
 // BucketOptions are the flags that select the bucket.
 type BucketOptions struct {
 	ConfigPath string
-	Flags      bucketflags.Flags
+	// SystemConfigPath is the configuration that other commands may read by default.
+	SystemConfigPath string
+	Flags            bucketflags.Flags
 	// CleanCommand is the command line that removes leftover objects from this bucket. Messages suggest it.
 	CleanCommand string
 }
@@ -40,7 +44,9 @@ type bucketAccess struct {
 
 // newBucketAccess returns the access to the bucket. The keys come from the fleet request if there is one,
 // and otherwise from this machine.
-func newBucketAccess(bucket platform.Bucket, loaded config.Config, request *fleetproto.Request) (bucketAccess, error) {
+func newBucketAccess(
+	ctx context.Context, bucket platform.Bucket, loaded config.Config, request *fleetproto.Request,
+) (bucketAccess, error) {
 	host, err := machine.Local("/", 0)
 	if err != nil {
 		return bucketAccess{}, err
@@ -56,7 +62,7 @@ func newBucketAccess(bucket platform.Bucket, loaded config.Config, request *flee
 			return bucketAccess{}, err
 		}
 	}
-	return bucketAccess{bucket: bucket, host: host}, nil
+	return bucketAccess{bucket: s3host.WithWorkingStyle(ctx, host.Network.Lookup, bucket), host: host}, nil
 }
 
 func (a bucketAccess) open() (*store.Store, error) { return s3.OpenBucket(a.host, a.bucket) }

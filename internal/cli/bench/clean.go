@@ -44,7 +44,7 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 	if err != nil {
 		return err
 	}
-	access, err := newBucketAccess(bucket, loaded, nil)
+	access, err := newBucketAccess(ctx, bucket, loaded, nil)
 	if err != nil {
 		return err
 	}

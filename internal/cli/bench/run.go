@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
@@ -17,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/model/s3host"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -80,9 +82,13 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	if err != nil {
 		return err
 	}
-	env.Warn(loaded.Notes...)
+	var limitNotes []string
+	if request == nil {
+		limitNotes = noteIgnoredLimits(env.Suite, opts.Bucket)
+	}
+	env.Warn(slices.Concat(loaded.Notes, limitNotes)...)
 
-	access, err := newBucketAccess(bucket, loaded, request)
+	access, err := newBucketAccess(ctx, bucket, loaded, request)
 	if err != nil {
 		return err
 	}
@@ -112,6 +118,10 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 		return err
 	}
 
+	if note := s3host.ExplainStyle(access.bucket); note != "" {
+		result.Notes = append(result.Notes, note)
+	}
+	result.Notes = append(result.Notes, limitNotes...)
 	result.ApplyLimits(limits)
 	if err := destinations.Write(result); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -8,6 +9,8 @@ import (
 	"carbonio-check/checks/s3"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/bucketflags"
+	"carbonio-check/internal/model/s3host"
+	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
@@ -32,4 +35,11 @@ func (o Options) validateBucketFlags(selection runner.Selection) error {
 func (b scopeBuilder) checksOnlyEndpoint() bool {
 	return b.opts.Bucket.Endpoint != "" && b.selection.HasOnlyModules(s3.Module.Name) &&
 		!b.opts.HasInventory() && b.opts.allowsRemoteRun()
+}
+
+// chooseBucketStyle gives the bucket at --endpoint the addressing style in which this machine can reach it.
+func chooseBucketStyle(ctx context.Context, scope checks.Scope, host checks.Host) {
+	if buckets := s3.BucketsSetting.Value(scope); len(buckets) == 1 && buckets[0].IsFromFlags {
+		s3.BucketsSetting.Set(scope.Settings, []platform.Bucket{s3host.WithWorkingStyle(ctx, host.Network.Lookup, buckets[0])})
+	}
 }

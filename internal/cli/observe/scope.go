@@ -81,6 +81,7 @@ func BuildScope(
 	if remote.IsRun(scope) && !opts.NamesConfig {
 		removeLogins(&scope)
 	}
+	chooseBucketStyle(ctx, scope, host)
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/upgrade"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -17,6 +18,7 @@ import (
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
 	record.Asked = config.WithoutSkipped(suite, record.Scope, record.Asked)
+	invocation.ConfigPaths.Set(&record.Scope.Inputs, configPaths)
 	addEarlierFreeSpace(&record, opts)
 	addEarlierSilentPorts(&record, opts)
 	judgement := runner.Judge(suite, record)

@@ -11,10 +11,13 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// ListCaveats returns a line for each reason why the verdict may mislead: the guess on which it rests, and a firewall that
-// closes the ports for mail or webmail.
+// ListCaveats returns a line for each reason why the verdict may mislead: the guess on which it rests, a firewall that
+// closes the ports for mail or webmail, and the findings' own caveats.
 func ListCaveats(scope checks.Scope, findings []checks.Finding, entries []incident.Incident, guess Guess) []string {
 	lines := []string{guess.Caveat, describeClosedPorts(scope, findings, xslices.Filter(entries, isWarning))}
+	for i := range findings {
+		lines = xslices.AppendMissing(lines, findings[i].Marks.Caveat())
+	}
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
 

@@ -25,6 +25,7 @@ type content struct {
 	decidingChecks  []string
 	verboseEvidence []string
 	plainMessage    string
+	caveat          string
 	certificate     string
 	inventory       string
 	closedPorts     []int
@@ -115,6 +116,12 @@ func (s Set) Guess() *Guess { return s.read().guess }
 
 // SetGuess sets how the status depends on them.
 func (s *Set) SetGuess(guess Guess) { s.detach().guess = &guess }
+
+// Caveat returns a condition under which the finding holds and that must stand below the verdict, or "".
+func (s Set) Caveat() string { return s.read().caveat }
+
+// SetCaveat sets the value of [Set.Caveat].
+func (s *Set) SetCaveat(caveat string) { s.detach().caveat = caveat }
 
 // ClosedPorts returns nil unless the finding is about a firewall that would keep mail or webmail from a new server.
 func (s Set) ClosedPorts() []int { return s.read().closedPorts }
