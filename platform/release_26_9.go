@@ -8,6 +8,10 @@ var Release26_9 = registerRelease(ReleaseChanges{
 	Release:       Release{Year: 26, Month: 9},
 	Gates:         []Gate{GateOneRepository, GateValidLicence},
 	DroppedStores: []string{"CustomS3", "ScalityS3", "Ceph", "MinIO"},
+	// The release notes keep local storage, Standard S3 and Carbonio S3 for AWS. Of the types in the CLI reference of 26.6,
+	// that also drops Alibaba, Cloudian, EMC, OpenIO, Swift and Yandex (changelog 202610-2088 of zextras/tech-doc).
+	// A local volume is created as "FileBlob", and listed as "LOCAL".
+	KeptStores: []string{"Local", "FileBlob", "S3"},
 	Packages: []AddedPackage{
 		{
 			Name: "carbonio-preview-db",

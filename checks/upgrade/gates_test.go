@@ -56,21 +56,76 @@ func TestLicence(t *testing.T) {
 	}
 }
 
+// storeOutputs returns a mailstore's lists of buckets and volumes, each with the replacements in its sample.
+func storeOutputs(bucketChanges, volumeChanges []string) map[string]string {
+	return map[string]string{
+		"carbonio --json core listBuckets all":     carbonio.Output("carbonio/buckets", bucketChanges...),
+		"carbonio --json powerstore getAllVolumes": carbonio.Output("carbonio/volumes", volumeChanges...),
+	}
+}
+
+func withStoreType(storeType string) []string { return []string{`"S3"`, `"` + storeType + `"`} }
+
+func withSecondaryVolume(storeType string) []string {
+	return []string{`"secondaries":[]`, `"secondaries":[{"name":"old","storeType":"` + storeType + `"}]`}
+}
+
 func TestStores(t *testing.T) {
-	tests := map[string][]string{
-		`^warn.*\n.*requires the connector .*\(MinIO\) to be migrated to Standard S3`: {"S3", "MinIO"},
-		`^warn.*\n.*\(Custom_S3\)`: {"S3", "Custom_S3"},
-		`^pass`:                    nil,
-		`^unknown`:                 {"storeType", "kind"},
-		`^unknown.*\n.*without the field "values"`: {`"values"`, `"others"`},
+	unreadable := []string{`"primaries"`, `"others"`}
+
+	tests := map[string]struct{ buckets, volumes []string }{
+		`^warn.*\n.*requires the connector carbonio-ha \(MinIO\) to be migrated to Standard S3\n`: {
+			buckets: withStoreType("MinIO"),
+		},
+		`^warn.*\n.*requires the connector .*\(Custom_S3\) and the volume centralized-ha \(CUSTOM_S3\)`: {
+			buckets: withStoreType("Custom_S3"),
+			volumes: withStoreType("CUSTOM_S3"),
+		},
+		`^warn.*\n.*requires the connector .*\(CEPH\).*does not list the storage type of the volume old \(SWIFT\)`: {
+			buckets: withStoreType("CEPH"),
+			volumes: withSecondaryVolume("SWIFT"),
+		},
+		`^warn.*\n.*\(EMC\)`: {buckets: withStoreType("EMC"), volumes: unreadable},
+		`^pass`:              {},
+		`^unknown`:           {buckets: []string{"storeType", "kind"}},
+		`^unknown.*\n.*without the field "values"`:    {buckets: []string{`"values"`, `"others"`}},
+		`^unknown.*\n.*without the field "primaries"`: {volumes: unreadable},
 	}
 
-	for want, changes := range tests {
-		outputs := map[string]string{
-			"carbonio --json core listBuckets all": carbonio.Output("carbonio/buckets", changes...),
-		}
-		assert.Regexp(t, want, renderOnMailstore(t, s3ConnectorsCheck, platform.Release26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, renderOnMailstore(t, s3ConnectorsCheck, platform.Release26_6, nil, outputs))
+	for want, test := range tests {
+		outputs := storeOutputs(test.buckets, test.volumes)
+		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.Release26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, storesCheck, platform.Release26_6, nil, outputs))
+	}
+}
+
+func TestOnlyKeptStoresPass(t *testing.T) {
+	render := func(buckets, volumes []string) string {
+		return renderOnMailstore(t, storesCheck, platform.Release26_9, nil, storeOutputs(buckets, volumes))
+	}
+
+	for _, storeType := range []string{"Alibaba", "CLOUDIAN", "EMC", "Yandex", "S4"} {
+		assert.Contains(t, render(withStoreType(storeType), nil),
+			"Carbonio 26.9 does not list the storage type of the connector carbonio-ha ("+storeType+") as supported")
+	}
+	for _, storeType := range []string{"OPENIO", "Swift"} {
+		assert.Contains(t, render(nil, withSecondaryVolume(storeType)),
+			"Carbonio 26.9 does not list the storage type of the volume old ("+storeType+") as supported")
+	}
+	for _, storeType := range []string{"S3", "s3", "LOCAL", "Local", "FileBlob", "FILE_BLOB"} {
+		assert.Regexp(t, `^pass`, render(nil, withSecondaryVolume(storeType)), storeType)
+	}
+}
+
+// A Go program may describe a release with DroppedStores alone.
+func TestDroppedStoresNeedNoKeptStores(t *testing.T) {
+	known := platform.Releases
+	t.Cleanup(func() { platform.Releases = known })
+	platform.Releases = []platform.ReleaseChanges{{Release: platform.Release26_9, DroppedStores: []string{"EMC"}}}
+
+	for storeType, want := range map[string]string{"EMC": `^warn.*\n.*requires`, "Cloudian": `^pass`} {
+		outputs := storeOutputs(withStoreType(storeType), nil)
+		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.Release26_9, nil, outputs))
 	}
 }
 

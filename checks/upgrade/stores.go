@@ -10,16 +10,30 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
-// An s3Connector is Carbonio's configuration for one bucket, without the credentials.
-type s3Connector struct {
-	Bucket string `json:"bucket"`
+// A store is an S3 connector, which is Carbonio's configuration for one bucket, or a volume.
+type store struct {
+	// Bucket is set for a connector, and Volume for a volume.
+	Bucket string `json:"bucket,omitempty"`
+	Volume string `json:"volume,omitempty"`
 	Type   string `json:"type"`
 }
 
-func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, error) {
+// observeStores returns the connectors, which all mailstores share, and this mailstore's volumes.
+func observeStores(ctx context.Context, host checks.Host) ([]store, error) {
+	connectors, err := queryConnectors(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+
+	volumes, err := queryVolumes(ctx, host)
+	return append(connectors, volumes...), err
+}
+
+func queryConnectors(ctx context.Context, host checks.Host) ([]store, error) {
 	var reply struct {
 		Values []struct {
 			BucketName string
@@ -30,9 +44,9 @@ func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, 
 		return nil, err
 	}
 
-	connectors := []s3Connector{}
+	connectors := []store{}
 	for _, bucket := range reply.Values {
-		connectors = append(connectors, s3Connector{
+		connectors = append(connectors, store{
 			Bucket: checks.TruncateErrorDetail(bucket.BucketName),
 			Type:   checks.TruncateErrorDetail(bucket.StoreType),
 		})
@@ -40,58 +54,118 @@ func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, 
 	return connectors, nil
 }
 
-// hasType reports whether the connector is of that type. The admin panel's "Custom_S3" equals the command line's
-// "CustomS3".
-func (c s3Connector) hasType(storeType string) bool {
-	return strings.EqualFold(strings.ReplaceAll(c.Type, "_", ""), storeType)
+// queryVolumes returns the volumes that hold mail. The connectors alone would not show all types, because a volume on
+// Swift or OpenIO has no connector (source: "powerstore doCreateVolume" in the CLI reference of Carbonio 26.6).
+func queryVolumes(ctx context.Context, host checks.Host) ([]store, error) {
+	type volume struct {
+		Name      string
+		StoreType string `json:"storeType" carbonio:"required"`
+	}
+	var reply struct {
+		Primaries   []volume `json:"primaries" carbonio:"required"`
+		Secondaries []volume `json:"secondaries" carbonio:"required"`
+	}
+	if err := carbonio.RunJSON(ctx, host, &reply, "powerstore", "getAllVolumes"); err != nil {
+		return nil, err
+	}
+
+	var volumes []store
+	for _, listed := range slices.Concat(reply.Primaries, reply.Secondaries) {
+		volumes = append(volumes, store{
+			Volume: checks.TruncateErrorDetail(listed.Name),
+			Type:   checks.TruncateErrorDetail(listed.StoreType),
+		})
+	}
+	return volumes, nil
 }
 
-// judgeS3Connectors returns a warning for the S3 connectors whose type the upgrade drops. All mailstores share the
-// connectors.
-func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connector]) checks.Finding {
+// hasType reports whether the store is of that type. The admin panel's "Custom_S3" equals the command line's "CustomS3".
+func (s store) hasType(storeType string) bool {
+	return strings.EqualFold(strings.ReplaceAll(s.Type, "_", ""), storeType)
+}
+
+// mustMigrate reports whether the notes of a release name the store's type as one to migrate.
+func (s store) mustMigrate(change platform.ReleaseChanges) bool {
+	return slices.ContainsFunc(change.DroppedStores, s.hasType)
+}
+
+// isUnlisted reports whether a release lists the types that it keeps, and the store's type is not among them.
+func (s store) isUnlisted(change platform.ReleaseChanges) bool {
+	return len(change.KeptStores) > 0 && !slices.ContainsFunc(change.KeptStores, s.hasType)
+}
+
+// judgeStores returns a warning for the connectors and volumes whose type the upgrade does not keep.
+func judgeStores(scope checks.Scope, result checks.LocalResult[[]store]) checks.Finding {
 	const target = "S3 connectors"
 
-	droppedTypes := droppedConnectorTypes(scope, scope.Vantage(result.Vantage))
+	changes := storeChanges(scope, scope.Vantage(result.Vantage))
 	switch {
-	case len(droppedTypes) > 0:
+	case len(changes) > 0:
 	case support.IsBeyondKnown(scope.Upgrade):
-		return s3ConnectorsCheck.Skip(result, target, "the S3 connector types of Carbonio %s are not known", scope.Upgrade)
+		return storesCheck.Skip(result, target, "the S3 connector types of Carbonio %s are not known", scope.Upgrade)
 	default:
-		return s3ConnectorsCheck.Skip(result, target,
-			"the upgrade to %s does not remove any S3 connector types", scope.Upgrade)
+		return storesCheck.Skip(result, target, "the upgrade to %s does not remove any S3 connector types", scope.Upgrade)
 	}
 
-	connectors, hasData := result.Data()
-	if !hasData {
-		return s3ConnectorsCheck.UnknownFromProbe(result, target).
-			CausedBy(programs.Mailbox.Ref(result.Vantage), checks.AdvancedRef(result.Vantage))
-	}
-
-	var affected []string
-	for _, connector := range connectors {
-		if slices.ContainsFunc(droppedTypes, connector.hasType) && len(affected) < maxListedItems {
-			affected = append(affected, connector.Bucket+" ("+connector.Type+")")
+	stores, _ := result.Data() // The connectors prove a problem even if the volumes could not be read.
+	var toMigrate, unlisted []store
+	for _, candidate := range stores {
+		switch {
+		case slices.ContainsFunc(changes, candidate.mustMigrate):
+			toMigrate = append(toMigrate, candidate)
+		case slices.ContainsFunc(changes, candidate.isUnlisted):
+			unlisted = append(unlisted, candidate)
 		}
 	}
 
-	if len(affected) > 0 {
-		return s3ConnectorsCheck.Warn(result, target,
-			"Carbonio %s requires %s to be migrated to Standard S3", scope.Upgrade, english.Named("the connector", affected))
+	switch {
+	case len(toMigrate) > 0 && len(unlisted) > 0:
+		return storesCheck.Warn(result, target,
+			"Carbonio %s requires %s to be migrated to Standard S3, and does not list the storage type of %s as supported",
+			scope.Upgrade, describeStores(toMigrate), describeStores(unlisted))
+	case len(toMigrate) > 0:
+		return storesCheck.Warn(result, target,
+			"Carbonio %s requires %s to be migrated to Standard S3", scope.Upgrade, describeStores(toMigrate))
+	case len(unlisted) > 0:
+		return storesCheck.Warn(result, target,
+			"Carbonio %s does not list the storage type of %s as supported", scope.Upgrade, describeStores(unlisted))
+	case !result.Proof().IsComplete():
+		return storesCheck.UnknownFromProbe(result, target).
+			CausedBy(programs.Mailbox.Ref(result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
-	return s3ConnectorsCheck.Pass(result, target, "no S3 connectors need to be migrated")
+	return storesCheck.Pass(result, target, "no S3 connectors need to be migrated")
 }
 
-// droppedConnectorTypes returns the S3 connector types that lose support between the node's installed release and the
-// new release. If the installed release is unknown, every release up to the new one counts.
-func droppedConnectorTypes(scope checks.Scope, node checks.Vantage) []string {
+// describeStores returns the first stores as a phrase, such as "the connector mail (EMC) and the volume old (SWIFT)".
+func describeStores(stores []store) string {
+	var connectors, volumes []string
+	for _, listed := range stores[:min(len(stores), maxListedItems)] {
+		if listed.Volume == "" {
+			connectors = append(connectors, listed.Bucket+" ("+listed.Type+")")
+		} else {
+			volumes = append(volumes, listed.Volume+" ("+listed.Type+")")
+		}
+	}
+
+	var phrases []string
+	if len(connectors) > 0 {
+		phrases = append(phrases, english.Named("the connector", connectors))
+	}
+	if len(volumes) > 0 {
+		phrases = append(phrases, english.Named("the volume", volumes))
+	}
+	return english.List(phrases)
+}
+
+// storeChanges returns the releases that drop storage types, after the node's installed release and up to the new one.
+// If the installed release is unknown, every release up to the new one counts.
+func storeChanges(scope checks.Scope, node checks.Vantage) []platform.ReleaseChanges {
 	var installed platform.Release
 	if node.HasKnownRelease() {
 		installed = node.Release
 	}
 
-	var types []string
-	for _, change := range scope.Upgrade.ChangesSince(installed) {
-		types = append(types, change.DroppedStores...)
-	}
-	return types
+	return xslices.Filter(scope.Upgrade.ChangesSince(installed), func(change platform.ReleaseChanges) bool {
+		return len(change.DroppedStores) > 0 || len(change.KeptStores) > 0
+	})
 }

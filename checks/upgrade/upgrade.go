@@ -33,7 +33,7 @@ var Module = &checks.Module{
 		upgradePathCheck,
 		manualStepsCheck,
 		licenceCheck,
-		s3ConnectorsCheck,
+		storesCheck,
 		packagesCheck,
 		repositoriesCheck,
 		runningOperationsCheck,
@@ -72,8 +72,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range licenceProbe.Results(observations) {
 		findings = append(findings, judgeLicence(scope, result))
 	}
-	for result := range s3ConnectorsProbe.Results(observations) {
-		findings = append(findings, judgeS3Connectors(scope, result))
+	for result := range storesProbe.Results(observations) {
+		findings = append(findings, judgeStores(scope, result))
 	}
 	for result := range packagesProbe.Results(observations) {
 		findings = append(findings, judgePackages(scope, result)...)
@@ -116,7 +116,7 @@ var (
 	diskSpaceProbe         = checks.NewLocalProbe("room", observeDiskSpace)
 	runningOperationsProbe = newCarbonioCommandProbe("operations", observeRunningOperations)
 	licenceProbe           = newCarbonioCommandProbe("licence", observeLicence)
-	s3ConnectorsProbe      = newCarbonioCommandProbe("stores", observeS3Connectors)
+	storesProbe            = newCarbonioCommandProbe("stores", observeStores)
 )
 
 // packagesProbe has a long timeout, because it may run rpm four times.
@@ -203,20 +203,23 @@ var licenceCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{licenceProbe},
 }
 
-var s3ConnectorsCheck = &checks.Check{
+var storesCheck = &checks.Check{
 	ID:       "upgrade.stores",
-	Title:    "The new release supports all configured S3 connector types",
-	Headline: checks.Headline{Problem: "an S3 connector must be migrated", Repair: "no S3 connector must be migrated"},
-	Why: "Mail and backups stored through an unsupported S3 connector may be unavailable after the upgrade. Carbonio 26.9 " +
+	Title:    "The new release supports all configured storage types",
+	Headline: checks.Headline{Problem: "a storage type is not supported", Repair: "all storage types are supported"},
+	Why: "Mail and backups on an unsupported type of storage may be unavailable after the upgrade. Carbonio 26.9 " +
 		"supports local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require connectors for " +
-		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3.",
-	Manual: "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy: checks.Fixf("Before the upgrade, ask Zextras how to migrate the connectors to Standard S3. The " +
+		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3. They do not mention the other types, such as " +
+		"Alibaba, Cloudian, EMC and Swift, so the check warns about every type that is neither local nor S3.",
+	Manual: "su - zextras -c 'carbonio powerstore s3Connector list'     # from 26.9\n" +
+		"su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'     # before 26.9\n" +
+		"su - zextras -c 'carbonio powerstore getAllVolumes' | grep -E 'name|storeType'",
+	Remedy: checks.Fixf("Before the upgrade, ask Zextras how to migrate this storage to Standard S3. The " +
 		"release notes do not describe a procedure."),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("26.9: Storage types and S3 connectors")},
 	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{s3ConnectorsProbe},
+	Probes:     []checks.AnyProbe{storesProbe},
 }
 
 var packagesCheck = &checks.Check{
