@@ -195,7 +195,8 @@ var separateBucketCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "backup and mail share a bucket", Repair: "the backup now has its own bucket"},
 	Why: "If mail and backups share a bucket, both are lost when that bucket is emptied or deleted. Carbonio does not " +
 		"support using one bucket for both.",
-	Manual: "su - zextras -c 'carbonio core listBuckets all'",
+	Manual: "su - zextras -c 'carbonio powerstore s3Connector list'     # from 26.9\n" +
+		"su - zextras -c 'carbonio core listBuckets all'            # before 26.9",
 	Remedy: checks.Fixf("Create a separate bucket, and move the backup there with the backup module's " +
 		"migrateBackupVolume command."),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("one bucket for either storage or backup")},

@@ -5,24 +5,36 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/support"
+	"carbonio-check/platform"
 )
 
-// QueryBuckets returns Carbonio's list of buckets.
+// QueryBuckets returns Carbonio's list of buckets. fromConnectors is true if the answer is that of
+// "powerstore s3Connector list", which replaces "core listBuckets" in Carbonio 26.9.
 //
-// It first runs "core listBuckets". The manual of Carbonio 26.9 does not say whether that command still exists, and
-// documents "powerstore s3Connector list". So that second command is the fallback, and fromConnectors is true if the
-// answer comes from the fallback. If neither command works, the answer is that of "core listBuckets".
+// It first runs the command of the installed release, or the older command if the release is unknown. The other one is
+// the fallback, because a node's packages may be of different releases. If neither works, it returns the first answer.
 func QueryBuckets(ctx context.Context, host checks.Host) (answer Answer, fromConnectors bool, err error) {
-	answer, err = Query(ctx, host, "--json", "core", "listBuckets", "all")
+	release, _ := platform.ParseRelease(installedVersion(host)) // An unknown release is zero, and so the oldest.
+	fromConnectors = support.HasConnectorCommands(release)
+
+	answer, err = queryBucketList(ctx, host, fromConnectors)
 	if err != nil || answer.listsBuckets() {
-		return answer, false, err
+		return answer, fromConnectors, err
 	}
 
-	connectors, err := Query(ctx, host, "--json", "powerstore", "s3Connector", "list")
-	if err == nil && connectors.listsBuckets() {
-		return connectors, true, nil
+	fallback, err := queryBucketList(ctx, host, !fromConnectors)
+	if err == nil && fallback.listsBuckets() {
+		return fallback, !fromConnectors, nil
 	}
-	return answer, false, nil
+	return answer, fromConnectors, nil
+}
+
+func queryBucketList(ctx context.Context, host checks.Host, fromConnectors bool) (Answer, error) {
+	if fromConnectors {
+		return Query(ctx, host, "--json", "powerstore", "s3Connector", "list")
+	}
+	return Query(ctx, host, "--json", "core", "listBuckets", "all")
 }
 
 func (a Answer) listsBuckets() bool {

@@ -3,7 +3,7 @@ package carbonio
 // This file describes an answer that was not understood, so that a user can paste the description into a public bug
 // report. The description has the format of the files in fixtures/carbonio:
 //
-//	# real: carbonio --json core listBuckets all (Carbonio 26.9.0), exit status 0, values removed
+//	# real: carbonio --json core listBuckets all (Carbonio 26.6.0), exit status 0, values removed
 //	{"ok":true,"response":{"buckets":[{"bucketName":"","secret":null}]}}
 
 import (
@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	versionPath = "/opt/zextras/.version"
-
 	maxSampleLines     = 5
 	maxSampleLineBytes = 200
 	maxShapeBytes      = 3000
@@ -28,7 +26,6 @@ const (
 )
 
 var (
-	versionPattern = lazyregexp.New(`^\d+\.\d+(\.\d+)?`)
 	// fieldNamePattern matches a key that a programmer chose. Names, addresses and IDs do not match.
 	fieldNamePattern = lazyregexp.New(`^[A-Za-z_][A-Za-z_ -]*(\d{1,2}[A-Za-z_ -]*)?$`)
 	// jsonStringValuePattern matches a string value in JSON, even if the text ends in the middle of it.
@@ -43,11 +40,8 @@ var (
 // sample returns the command, its exit status and the shape of its output.
 func (a Answer) sample() string {
 	command := redactLine(commandName + " " + strings.Join(a.args, " "))
-	if a.host.Files != nil {
-		content, _ := a.host.ReadFile(versionPath) // The sample is useful without the version too.
-		if version := versionPattern.FindString(content); version != "" {
-			command += " (Carbonio " + version + ")"
-		}
+	if version := installedVersion(a.host); version != "" {
+		command += " (Carbonio " + version + ")"
 	}
 
 	status, stderr := 0, ""

@@ -34,7 +34,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range carbonioProbe.Results(observations) {
 		findings = append(findings, judgeVolumes(scope, result)...)
-		findings = append(findings, judgeCarbonioConnectionTests(result)...)
+		findings = append(findings, judgeCarbonioConnectionTests(scope, result)...)
 	}
 	findings = append(findings, judgeBucketSharing(scope, observations)...)
 

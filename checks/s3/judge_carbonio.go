@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
@@ -16,6 +17,12 @@ import (
 )
 
 type carbonioResult = checks.LocalResult[carbonioData]
+
+// hasConnectorCommands reports whether the mailstore is known to have a release with "powerstore s3Connector".
+func hasConnectorCommands(scope checks.Scope, result carbonioResult) bool {
+	node := scope.Vantage(result.Vantage)
+	return node.HasKnownRelease() && support.HasConnectorCommands(node.Release)
+}
 
 // judgeVolumes judges whether every mailstore has a volume in each bucket, and whether this mailstore's primary
 // volumes are centralized.
@@ -29,19 +36,24 @@ func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 	case len(mailstoreNames(scope)) < 2:
 		return []checks.Finding{volumesCheck.Skip(result, node, "the platform has only one mailstore, so its volumes do not need to be shared")}
 	case data.ListErr == "" && len(data.Buckets) == 0:
+		listCommand := "core listBuckets all"
+		if hasConnectorCommands(scope, result) {
+			listCommand = "powerstore s3Connector list"
+		}
+
 		finding := volumesCheck.Warn(result, node,
 			"Carbonio has no bucket, so mail is stored on local volumes and no mailstore can take over from another").
-			Got("no bucket in carbonio core listBuckets all").
+			Got("no bucket in carbonio %s", listCommand).
 			Want("a centralized volume, for high availability")
 		return []checks.Finding{finding}
 	}
-	return append(judgeBucketUsages(scope, result, data), judgePrimaryVolumes(result, data))
+	return append(judgeBucketUsages(scope, result, data), judgePrimaryVolumes(scope, result, data))
 }
 
 // judgePrimaryVolumes judges whether one mailstore's primary volumes have Carbonio's flag "centralized".
 // Only the volume that is marked as current receives new mail. An older local volume therefore causes only a warning.
 // The installation creates such a local volume.
-func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Finding {
+func judgePrimaryVolumes(scope checks.Scope, result carbonioResult, data carbonioData) checks.Finding {
 	const want = "only centralized primary volumes"
 	node := result.Target.Name
 
@@ -66,11 +78,15 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 		return volumesCheck.Unknown(result, node, "the primary volumes could not be read because %s", errortext.Clause(data.VolumesErr)).
 			WithAnswerSample(data.VolumesSample)
 	case len(currentLocal) > 0:
+		storeType := strings.ToUpper(destination.Store)
+		if hasConnectorCommands(scope, result) {
+			storeType = "S3"
+		}
+
 		var remedy checks.Remedy
 		if len(centralized) == 1 {
 			remedy = checks.Fixf("Store new mail on the centralized volume %s. Before you do, make sure that the check s3.carbonio passes for its bucket.", destination.Name).
-				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
-					strings.ToUpper(destination.Store), destination.Name))
+				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true", storeType, destination.Name))
 		}
 		return volumesCheck.Fail(result, node, "new mail goes to the non-centralized %s", english.Named("volume", currentLocal)).
 			Got("%s", multiline.Join(currentLocal)).
@@ -153,7 +169,7 @@ func matchesNodeName(name, node string) bool {
 }
 
 // judgeCarbonioConnectionTests returns a finding for Carbonio's own test of each of its buckets.
-func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
+func judgeCarbonioConnectionTests(scope checks.Scope, result carbonioResult) []checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
 
@@ -167,11 +183,11 @@ func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
 	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding {
-		return summary.With(judgeCarbonioConnectionTest(result, bucket), bucket.Name)
+		return summary.With(judgeCarbonioConnectionTest(scope, result, bucket), bucket.Name)
 	})
 }
 
-func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) checks.Finding {
+func judgeCarbonioConnectionTest(scope checks.Scope, result carbonioResult, bucket carbonioBucket) checks.Finding {
 	target := bucket.Name + " " + bucket.UUID
 	test := bucket.Test
 
@@ -184,8 +200,9 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 			bucket.Name, bucket.UUID, errortext.Clause(test.RunErr)).
 			WithAnswerSample(test.Sample)
 	case !test.OK:
+		subcommand := testSubcommand(test.IsConnector || hasConnectorCommands(scope, result))
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then run Carbonio's connection test again.").
-			InspectHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
+			InspectHere("%s", fix.AsZextras("carbonio %s %s", subcommand, bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
 			"Carbonio's connection test failed for the bucket %s with the ID %s", bucket.Name, bucket.UUID).
 			WithEvidence("exit status", "%s", strconv.Itoa(test.Exit)).

@@ -40,7 +40,7 @@ type carbonioData struct {
 type carbonioBucket struct {
 	UUID string `json:"uuid"`
 	Name string `json:"name"`
-	// Usages lists the volumes that "carbonio core listBuckets" shows under "usage in powerstore volumes".
+	// Usages lists the volumes that Carbonio's list of buckets shows under "usage in powerstore volumes".
 	Usages []volumeUsage `json:"uses,omitempty"`
 	// Test is nil if the bucket was not tested because there are more than maxTestedBuckets.
 	Test *connectionTest `json:"test,omitempty"`
@@ -52,7 +52,7 @@ type volumeUsage struct {
 	Volume string `json:"volume"`
 }
 
-// A connectionTest is the outcome of "carbonio core testS3Connection".
+// A connectionTest is the outcome of Carbonio's own test of a bucket.
 type connectionTest struct {
 	OK     bool   `json:"ok"`
 	Exit   int    `json:"exit"`
@@ -60,7 +60,7 @@ type connectionTest struct {
 	// RunErr is the reason why the command could not be run, or why its output was not understood.
 	RunErr string `json:"unseen,omitempty"`
 	Sample string `json:"sample,omitempty"`
-	// IsConnector is set if the test was "carbonio powerstore s3Connector test".
+	// IsConnector is set if the test was "carbonio powerstore s3Connector test", and not "carbonio core testS3Connection".
 	IsConnector bool `json:"connector,omitempty"`
 }
 
@@ -146,7 +146,7 @@ func runCarbonioConnectionTest(
 	ctx context.Context, host checks.Host, uuid string, isConnector bool, secrets []string,
 ) *connectionTest {
 	test := &connectionTest{IsConnector: isConnector}
-	answer, err := carbonio.Query(ctx, host, append(test.subcommand(), uuid)...)
+	answer, err := carbonio.Query(ctx, host, append(testSubcommand(isConnector), uuid)...)
 	if err != nil {
 		test.RunErr = redactErrorText(err.Error(), secrets)
 		return test
@@ -167,9 +167,9 @@ func runCarbonioConnectionTest(
 	return test
 }
 
-// subcommand returns the arguments of the carbonio command that precede the bucket's UUID.
-func (t connectionTest) subcommand() []string {
-	if t.IsConnector {
+// testSubcommand returns the arguments of Carbonio's connection test that precede the bucket's UUID.
+func testSubcommand(isConnector bool) []string {
+	if isConnector {
 		return []string{"powerstore", "s3Connector", "test"}
 	}
 	return []string{"core", "testS3Connection"}

@@ -18,7 +18,7 @@ var (
 	volumeUsagePattern = lazyregexp.New(`^server:\s*(\S+)\s+volume:\s*(\S.*?)\s*$`)
 )
 
-// parseBucketList returns the buckets and the credentials in the output of "carbonio core listBuckets".
+// parseBucketList returns the buckets and the credentials in Carbonio's list of buckets.
 // It accepts the documented text format, and JSON. The JSON's shape is undocumented, so the whole tree is searched.
 func parseBucketList(output string) (buckets []carbonioBucket, secrets []string, err error) {
 	tree, isJSON := decodeJSONResponse(output)

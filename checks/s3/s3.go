@@ -404,8 +404,10 @@ var volumesCheck = &checks.Check{
 	Title:    "Every primary volume is centralized, and every mailstore uses the bucket",
 	Headline: checks.Headline{Problem: "some mail is not on shared S3", Repair: "mail is now on shared S3"},
 	Why:      "Mail on a local volume is unavailable while its mailstore is down.",
-	Manual:   "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy:   checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
+	Manual: "su - zextras -c 'carbonio powerstore s3Connector list'     # from 26.9\n" +
+		"su - zextras -c 'carbonio core listBuckets all'            # before 26.9\n" +
+		"su - zextras -c 'carbonio powerstore getAllVolumes'",
+	Remedy: checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualCoreModule,
@@ -425,10 +427,13 @@ var carbonioConnectionCheck = &checks.Check{
 	Why: "If Carbonio cannot use a bucket, it cannot store or read the mail in it. Carbonio's own test writes, " +
 		"reads and deletes an object with Carbonio's settings, which may differ from the carbonio-check " +
 		"configuration.",
-	Manual: "su - zextras -c 'carbonio core listBuckets all'\n" +
-		"su - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
+	Manual: "su - zextras -c 'carbonio powerstore s3Connector list'          # from 26.9\n" +
+		"su - zextras -c 'carbonio powerstore s3Connector test UUID'     # from 26.9\n" +
+		"su - zextras -c 'carbonio core listBuckets all'                 # before 26.9\n" +
+		"su - zextras -c 'carbonio core testS3Connection UUID'           # before 26.9: connection ok",
 	Remedy: checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel."),
 	Sources: []platform.Source{
+		cite.ConnectorTest,
 		platform.SourceManualCoreModule,
 		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
 	},

@@ -82,13 +82,12 @@ func (f Flags) describedBucket() platform.Bucket {
 // uuidPattern matches the ID by which Carbonio, and so its manual, names an S3 connector.
 var uuidPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
-// connectorIDMessage answers a connector's ID in --bucket. The manual of Carbonio 26.9 documents the second command,
-// and does not say whether the first one still exists.
+// connectorIDMessage answers a connector's ID in --bucket. It names both commands, because the release is not known here.
 const connectorIDMessage = `--bucket takes a bucket's name, but this looks like the ID of one of Carbonio's S3 connectors.
-To test that connector, run this as root on an installed mailstore:
-  su - zextras -c 'carbonio core testS3Connection %[1]s'
-If Carbonio 26.9 or later does not know that command, run:
+To test that connector, run this as root on a mailstore with Carbonio 26.9 or later:
   su - zextras -c 'carbonio powerstore s3Connector test %[1]s'
+Before 26.9, run:
+  su - zextras -c 'carbonio core testS3Connection %[1]s'
 On that node, "carbonio-check s3" without --bucket tests Carbonio's connectors too`
 
 // findConfigured returns the one configured bucket that matches --bucket. Without that flag, all buckets match.

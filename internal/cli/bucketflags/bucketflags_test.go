@@ -22,7 +22,8 @@ func configWith(buckets ...platform.Bucket) config.Config {
 func TestConnectorIDIsAnsweredWithCarboniosCommand(t *testing.T) {
 	for _, loaded := range []config.Config{configWith(), configWith(platform.Bucket{Bucket: "mail"})} {
 		_, err := Flags{Name: connectorID}.Select(loaded)
-		require.ErrorContains(t, err, "su - zextras -c 'carbonio core testS3Connection "+connectorID+"'")
+		require.ErrorContains(t, err, "26.9 or later:\n  su - zextras -c 'carbonio powerstore s3Connector test "+connectorID+"'\n"+
+			"Before 26.9, run:\n  su - zextras -c 'carbonio core testS3Connection "+connectorID+"'")
 	}
 
 	_, err := Flags{Name: connectorID + "'; reboot"}.Select(configWith())

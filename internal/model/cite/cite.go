@@ -25,6 +25,11 @@ var (
 	PatroniCode   = platform.Source{Title: "Patroni source code", Address: "https://github.com/patroni/patroni/blob/master/"}
 
 	DNFConf = platform.Source{Title: "DNF documentation, dnf.conf(5)", Address: "https://dnf.readthedocs.io/en/latest/conf_ref.html"}
+
+	ConnectorTest = platform.Source{
+		Title:   "Carbonio documentation, powerstore s3Connector test",
+		Address: "https://docs.zextras.com/carbonio/html/cli_commands/powerstore/carbonio_powerstore_s3connector_test.html",
+	}
 )
 
 // Settings cites the settings that hold a check's thresholds. A rule without a setting cites [platform.SourcePolicy].

@@ -47,6 +47,13 @@ func MayUsePostgres(release platform.Release, major int) bool {
 	return major > PostgresVersion && IsBeyondKnown(release)
 }
 
+// HasConnectorCommands reports whether a release manages buckets with "carbonio powerstore s3Connector". Such a release
+// has neither "core listBuckets" nor "core testS3Connection", and the only type of its volumes in a bucket is S3.
+// The source is the changelog of zextras/tech-doc: 202610-2088, 202610-2089 and 202610-2095.
+func HasConnectorCommands(release platform.Release) bool {
+	return !release.Before(platform.Release26_9)
+}
+
 // NeedsPackage reports whether a release is known to need a package that an earlier release, or the same, has added.
 func NeedsPackage(release platform.Release, added platform.AddedPackage) bool {
 	hasEnded := !added.Until.IsZero() && !release.Before(added.Until)
