@@ -5,19 +5,27 @@ package s3bench
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
+
+	"carbonio-check/internal/x/xslices"
 )
 
 // An svgChart is a line chart of a rate or of latencies over the thread count.
 type svgChart struct {
 	chartFrame
-	Title string
-	Ticks []axisLabel // Ticks holds the labels of the vertical axis.
-	Marks []axisLabel // Marks holds the labels of the horizontal axis, which are the thread counts.
-	Lines []chartLine
-	Bars  []errorBar
-	Limit *axisLabel // Limit is the horizontal line that marks the policy limit, or nil if no limit applies.
+	Title   string
+	axisMax float64
+	Ticks   []axisLabel // Ticks holds the labels of the vertical axis.
+	Marks   []axisLabel // Marks holds the labels of the horizontal axis, which are the thread counts.
+	Lines   []chartLine
+	Bars    []errorBar
+	Limit   *axisLabel // Limit is the horizontal line that marks the policy limit, or nil if no limit applies.
+
+	Rings         []chartRing
+	decidingCells []cell
 }
 
 // An axisLabel is a text at a position along one axis of a chart.
@@ -42,6 +50,12 @@ type chartPoint struct {
 	Label string
 }
 
+// A chartRing is the circle around a deciding value.
+type chartRing struct {
+	chartPoint
+	Tone tone
+}
+
 // An errorBar is the vertical line that shows the confidence interval of a rate in a chart.
 type errorBar struct{ X, Top, Bottom float64 }
 
@@ -55,17 +69,35 @@ func (f chartFrame) xForStep(index, count int) float64 {
 	return f.Left + (f.Right-f.Left)*(float64(index)+0.5)/float64(count)
 }
 
-// yForValue returns the vertical position of a value on an axis that runs from 0 to axisMax.
-func (f chartFrame) yForValue(value, axisMax float64) float64 {
-	if axisMax == 0 {
-		return f.Bottom
+// yForValue returns the vertical position of a value.
+func (c *svgChart) yForValue(value float64) float64 {
+	return c.Bottom - (c.Bottom-c.Top)*value/c.axisMax
+}
+
+// buildDecidingCharts returns the charts that hold the deciding values, with those that have missed their limit first.
+func buildDecidingCharts(result Result, gauges []gauge) []svgChart {
+	var charts []svgChart
+	for _, gauge := range slices.Concat(xslices.Filter(gauges, gauge.isBelowPolicy), gauges) {
+		for _, group := range groupSteps(result.Steps) {
+			for _, chart := range buildCharts(result, group, gauges) {
+				isListed := slices.ContainsFunc(charts, func(c svgChart) bool { return c.Title == chart.Title })
+				if !isListed && len(gauge.cells) > 0 && slices.Contains(chart.decidingCells, gauge.cells[0]) {
+					charts = append(charts, chart)
+				}
+			}
+		}
 	}
-	return f.Bottom - (f.Bottom-f.Top)*value/axisMax
+	return charts
+}
+
+// buildOtherCharts returns the group's charts that hold no deciding value.
+func buildOtherCharts(result Result, group []StepResult, gauges []gauge) []svgChart {
+	return xslices.Filter(buildCharts(result, group, gauges), func(c svgChart) bool { return len(c.decidingCells) == 0 })
 }
 
 // buildCharts returns a rate chart and one chart for each kind of latency, for a group of steps.
 // A chart includes the policy limit if its values were judged against one.
-func buildCharts(result Result, group []StepResult) []svgChart {
+func buildCharts(result Result, group []StepResult, gauges []gauge) []svgChart {
 	var rateLimit, ttfbLimit float64
 	if group[0].Op == OpGet {
 		ttfbLimit = result.LimitTTFB
@@ -83,32 +115,49 @@ func buildCharts(result Result, group []StepResult) []svgChart {
 		}
 		charts = append(charts, buildLatencyChart(group, kind, limit))
 	}
+
+	for i, step := range group {
+		x := standardChartFrame.xForStep(i, len(group))
+		charts[0].addRing(gauges, step.rateCell(), x, step.Rate)
+		if step.TTFB != nil {
+			charts[1].addRing(gauges, step.firstByteCell(), x, step.TTFB.Avg)
+		}
+	}
 	return charts
+}
+
+// addRing draws a ring around the value if its cell is a deciding one.
+func (c *svgChart) addRing(gauges []gauge, cell cell, x, value float64) {
+	if tone := toneOfCell(gauges, cell); tone != "" {
+		point := chartPoint{X: x, Y: c.yForValue(value), Label: formatMeasurement(value)}
+		c.Rings = append(c.Rings, chartRing{chartPoint: point, Tone: tone})
+		c.decidingCells = append(c.decidingCells, cell)
+	}
 }
 
 // buildRateChart returns a chart of the group's rates with their confidence intervals. A limit of 0 is not drawn.
 func buildRateChart(group []StepResult, limit float64) svgChart {
-	axisMax := limit
+	highest := limit
 	for _, step := range group {
 		if step.isMeasured() {
-			axisMax = max(axisMax, step.Rate, step.High)
+			highest = max(highest, step.Rate, step.High)
 		}
 	}
 
-	chart := newChartWithAxes(group, "Rate, "+group[0].Unit, axisMax)
-	chart.addLine(group, "rate", axisMax, func(step StepResult) (float64, bool) { return step.Rate, step.isMeasured() })
+	chart := newChartWithAxes(group, "speed, "+group[0].Unit, highest)
+	chart.addLine(group, "rate", func(step StepResult) (float64, bool) { return step.Rate, step.isMeasured() })
 
 	for i, step := range group {
 		if step.isMeasured() && step.hasRateInterval() {
 			chart.Bars = append(chart.Bars, errorBar{
 				X:      chart.xForStep(i, len(group)),
-				Top:    chart.yForValue(step.High, axisMax),
-				Bottom: chart.yForValue(step.Low, axisMax),
+				Top:    chart.yForValue(step.High),
+				Bottom: chart.yForValue(step.Low),
 			})
 		}
 	}
 
-	chart.setLimitLine(limit, axisMax, "at least "+formatMeasurement(limit))
+	chart.setLimitLine(limit, "needs "+formatLimit(limit))
 	return chart
 }
 
@@ -125,20 +174,19 @@ var latencyChartCurves = []struct {
 
 // buildLatencyChart returns a chart of the average and percentiles of one kind of latency. A limit of 0 is not drawn.
 func buildLatencyChart(group []StepResult, kind latencyKind, limit float64) svgChart {
-	axisMax := limit
+	highest := limit
 	for _, step := range group {
 		if latency := kind.extract(step); latency != nil {
 			for _, curve := range latencyChartCurves {
-				axisMax = max(axisMax, curve.extract(latency))
+				highest = max(highest, curve.extract(latency))
 			}
 		}
 	}
 
-	title := strings.ToUpper(kind.Name[:1]) + kind.Name[1:] + ", ms"
-	chart := newChartWithAxes(group, title, axisMax)
+	chart := newChartWithAxes(group, kind.Name+", ms", highest)
 
 	for _, curve := range latencyChartCurves {
-		chart.addLine(group, curve.name, axisMax, func(step StepResult) (float64, bool) {
+		chart.addLine(group, curve.name, func(step StepResult) (float64, bool) {
 			latency := kind.extract(step)
 			if latency == nil {
 				return 0, false
@@ -147,17 +195,44 @@ func buildLatencyChart(group []StepResult, kind latencyKind, limit float64) svgC
 		})
 	}
 
-	chart.setLimitLine(limit, axisMax, "average below "+formatMeasurement(limit))
+	chart.setLimitLine(limit, "average below "+formatLimit(limit))
 	return chart
 }
 
-// newChartWithAxes returns an empty chart with five labels from 0 to axisMax, and a label for each thread count.
-func newChartWithAxes(group []StepResult, title string, axisMax float64) svgChart {
-	chart := svgChart{chartFrame: standardChartFrame, Title: title}
+// maxAxisIntervals is the largest number of intervals between the ticks of a vertical axis.
+const maxAxisIntervals = 6
 
-	for i := range 5 {
-		value := axisMax * float64(i) / 4
-		chart.Ticks = append(chart.Ticks, axisLabel{At: chart.yForValue(value, axisMax), Label: formatMeasurement(value)})
+// roundTicks returns the ticks of an axis from 0 to at least highest. Their distance is 1, 2 or 5 times a power of ten.
+func roundTicks(highest float64) []float64 {
+	// The smallest distance is a hundredth, the precision of a rate. Whole hundredths multiply without rounding errors.
+	for power := 1.0; ; power *= 10 {
+		for _, hundredths := range []float64{power, 2 * power, 5 * power} {
+			intervals := max(1, math.Ceil(highest/(hundredths/100)))
+			if intervals > maxAxisIntervals {
+				continue
+			}
+
+			ticks := make([]float64, int(intervals)+1)
+			for i := range ticks {
+				ticks[i] = float64(i) * hundredths / 100
+			}
+			return ticks
+		}
+	}
+}
+
+// newChartWithAxes returns an empty chart for values up to highest, with a label for each thread count.
+func newChartWithAxes(group []StepResult, metric string, highest float64) svgChart {
+	label := group[0].label()
+	ticks := roundTicks(highest)
+	chart := svgChart{
+		chartFrame: standardChartFrame,
+		Title:      strings.ToUpper(label[:1]) + label[1:] + ": " + metric,
+		axisMax:    slices.Max(ticks),
+	}
+
+	for _, tick := range ticks {
+		chart.Ticks = append(chart.Ticks, axisLabel{At: chart.yForValue(tick), Label: formatLimit(tick)})
 	}
 
 	for i, step := range group {
@@ -167,7 +242,7 @@ func newChartWithAxes(group []StepResult, title string, axisMax float64) svgChar
 }
 
 // addLine adds a curve with one point for each step for which extract returns true.
-func (c *svgChart) addLine(group []StepResult, name string, axisMax float64, extract func(StepResult) (float64, bool)) {
+func (c *svgChart) addLine(group []StepResult, name string, extract func(StepResult) (float64, bool)) {
 	line := chartLine{Name: name}
 
 	path := ""
@@ -187,7 +262,7 @@ func (c *svgChart) addLine(group []StepResult, name string, axisMax float64, ext
 
 		point := chartPoint{
 			X:     c.xForStep(i, len(group)),
-			Y:     c.yForValue(value, axisMax),
+			Y:     c.yForValue(value),
 			Label: fmt.Sprintf("%s, %s: %s", name, formatThreadCount(step.Threads), formatMeasurement(value)),
 		}
 		line.Points = append(line.Points, point)
@@ -199,8 +274,8 @@ func (c *svgChart) addLine(group []StepResult, name string, axisMax float64, ext
 }
 
 // setLimitLine adds a labelled horizontal line at the policy limit, unless the limit is 0.
-func (c *svgChart) setLimitLine(limit, axisMax float64, label string) {
+func (c *svgChart) setLimitLine(limit float64, label string) {
 	if limit > 0 {
-		c.Limit = &axisLabel{At: c.yForValue(limit, axisMax), Label: label}
+		c.Limit = &axisLabel{At: c.yForValue(limit), Label: label}
 	}
 }

@@ -149,13 +149,15 @@ func (c Config) multiNodeStepInterval() time.Duration {
 }
 
 // stepCount returns the number of steps in the run.
-func (c Config) stepCount() int {
-	combinations := len(c.Threads) * max(1, len(c.Sizes))
+func (c Config) stepCount() int { return c.stepsPerSize() * max(1, len(c.Sizes)) }
+
+// stepsPerSize returns the number of steps for each object size.
+func (c Config) stepsPerSize() int {
 	if c.Workload == WorkloadLadder {
-		// The ladder workload has a write step and a read step for each combination of object size and thread count.
-		return 2 * combinations
+		// The ladder workload has a write step and a read step for each thread count.
+		return 2 * len(c.Threads)
 	}
-	return combinations
+	return len(c.Threads)
 }
 
 // largestObjectSize returns the largest of the configured object sizes, or 0 if there are none.

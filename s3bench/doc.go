@@ -7,8 +7,9 @@
 // more measuring could not change the verdict (quick.go).
 //
 // [Judge] compares the read steps with the acceptance limits from the S3 benchmark page of the Carbonio manual.
-// A step whose rate has not settled counts only where it is far from a limit (margin.go). The remaining files render a
-// result, compare two results, and combine the results of several nodes.
+// A step whose rate has not settled counts only where it is far from a limit (margin.go). gauge.go and conclusion.go
+// word the judge's decisions for all reports. The remaining files render a result, compare two results, and combine the
+// results of several nodes.
 //
 // Start reading at run.go.
 package s3bench

@@ -3,9 +3,11 @@
 package s3bench
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -48,12 +50,52 @@ func formatThreadCounts(counts []int) string {
 	return strings.Join(xslices.Map(counts, strconv.Itoa), ", ") + " threads"
 }
 
+// operationVerbs maps each operation to the plain word for it.
+var operationVerbs = map[string]string{
+	OpGet:       "read",
+	OpPut:       "write",
+	OpDelete:    "delete",
+	OpList:      "list",
+	OpMultipart: "upload",
+}
+
+// label returns the step's name in plain words, such as "write 1 MiB".
+func (s StepResult) label() string {
+	s.Op = cmp.Or(operationVerbs[s.Op], strings.ToLower(s.Op))
+	return s.name()
+}
+
+// labelWithThreads returns a text such as "write 1 MiB, 4 threads".
+func (s StepResult) labelWithThreads() string { return s.label() + ", " + formatThreadCount(s.Threads) }
+
+// formatRateWithUnit returns a text such as "112 MB/s".
+func formatRateWithUnit(rate float64, unit string) string {
+	return formatMeasurement(rate) + " " + strings.Replace(unit, "requests", "req", 1)
+}
+
+// describeRun returns a text such as "from mbox1, took 90 s and wrote 1 GiB".
+func (r Result) describeRun() string {
+	text := fmt.Sprintf("took %.0f s and wrote %s", time.Duration(r.Took).Seconds(), FormatSize(r.Written))
+	if r.Node == "" {
+		return text
+	}
+	return "from " + r.Node + ", " + text
+}
+
 // formatRate returns the step's rate without its unit, or a dash if it was not measured.
 func (s StepResult) formatRate() string {
 	if !s.isMeasured() {
 		return missingValueDash
 	}
 	return formatMeasurement(s.Rate)
+}
+
+// formatFirstByte returns the step's average time to first byte in milliseconds, or a dash if it was not measured.
+func (s StepResult) formatFirstByte() string {
+	if s.TTFB == nil {
+		return missingValueDash
+	}
+	return formatMeasurement(s.TTFB.Avg)
 }
 
 // formatSpread returns the uncertainty of the step's rate, such as " ±3%", or "" if the rate was sampled too few times.
@@ -66,17 +108,16 @@ func (s StepResult) formatSpread() string {
 
 // operationAndSizeTitle returns the report heading for all steps with this step's operation and object size.
 func (s StepResult) operationAndSizeTitle() string {
+	noun := map[string]string{OpGet: "Reads", OpPut: "Writes", OpDelete: "Deletes"}[s.Op]
+
 	switch {
 	case s.Op == OpList:
 		return fmt.Sprintf("List (%s) of %d keys", s.Op, keysPerListing)
 	case s.Size == 0:
-		noun := map[string]string{OpGet: "Reads", OpPut: "Writes", OpDelete: "Deletes"}[s.Op]
 		return noun + " (" + s.Op + ") of mail-sized objects"
 	case s.Op == OpMultipart:
 		return fmt.Sprintf("Multipart upload of %s objects in %s parts", FormatSize(s.Size), FormatSize(multipartPartBytes))
 	}
-
-	noun := map[string]string{OpGet: "Download", OpPut: "Upload"}[s.Op]
 	return fmt.Sprintf("%s (%s) of %s objects", noun, s.Op, FormatSize(s.Size))
 }
 

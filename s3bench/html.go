@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"slices"
 	"sync"
-	"time"
 
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/browser"
 )
 
@@ -18,32 +19,40 @@ var htmlTemplateFiles embed.FS
 var htmlReportTemplate = sync.OnceValue(func() *template.Template { return browser.ParsePage(htmlTemplateFiles, htmlFuncs) })
 
 var htmlFuncs = template.FuncMap{
-	"blocks":  latencyKindsForGroup,
-	"charts":  buildCharts,
-	"class":   verdictCSSClass,
-	"columns": func() []string { return latencyColumnNames },
-	"groups":  groupSteps,
-	"number":  formatMeasurement,
-	"px":      func(coordinate float64) string { return fmt.Sprintf("%.1f", coordinate) },
-	"rate":    StepResult.formatRate,
-	"remarks": describeStepProblems,
-	"seconds": func(duration Seconds) string { return fmt.Sprintf("%.0f", time.Duration(duration).Seconds()) },
-	"size":    FormatSize,
-	"spread":  StepResult.formatSpread,
-	"times":   func(kind latencyKind, step StepResult) []float64 { return kind.extract(step).columnValues() },
-	"title":   StepResult.operationAndSizeTitle,
+	"blocks":         latencyKindsForGroup,
+	"columns":        func() []string { return latencyColumnNames },
+	"conclude":       conclude,
+	"decidingCharts": buildDecidingCharts,
+	"gauges":         buildGauges,
+	"groups":         groupSteps,
+	"limitPlace":     func() float64 { return gaugeLimitPlace },
+	"number":         formatMeasurement,
+	"otherCharts":    buildOtherCharts,
+	"percent":        func(fraction float64) string { return fmt.Sprintf("%.1f%%", 100*fraction) },
+	"problems":       describeStepProblems,
+	"px":             func(coordinate float64) string { return fmt.Sprintf("%.1f", coordinate) },
+	"rate":           StepResult.formatRate,
+	"remarks":        listRemarks,
+	"run":            Result.describeRun,
+	"spread":         StepResult.formatSpread,
+	"summary":        summarizeGroup,
+	"times":          func(kind latencyKind, step StepResult) []float64 { return kind.extract(step).columnValues() },
+	"title":          StepResult.operationAndSizeTitle,
 }
 
 // WriteHTML writes a result as a self-contained HTML page, without scripts or external resources.
 func WriteHTML(w io.Writer, result Result) error { return htmlReportTemplate().Execute(w, result) }
 
-// verdictCSSClass returns the CSS class that colours a verdict.
-func verdictCSSClass(verdict string) string {
-	switch verdict {
-	case VerdictOK:
-		return "ok"
-	case VerdictNotJudged:
-		return ""
+// summarizeGroup returns what stands for a folded group of steps: their highest rate, and whether requests failed.
+func summarizeGroup(group []StepResult) string {
+	summary := "not measured"
+	if measured := xslices.Filter(group, StepResult.isMeasured); len(measured) > 0 {
+		rates := xslices.Map(measured, func(step StepResult) float64 { return step.Rate })
+		summary = "up to " + formatRateWithUnit(slices.Max(rates), group[0].Unit)
 	}
-	return "bad"
+
+	if slices.ContainsFunc(group, func(step StepResult) bool { return step.describeFailures() != "" }) {
+		summary += ", with failed requests"
+	}
+	return summary
 }

@@ -58,25 +58,63 @@ const maxSmallObjectBytes = 256 << 10
 // A limit that was missed only while the measuring machine was busy is undetermined.
 // It returns verdicts only for the workload "ladder", because the manual sets no limits for the others.
 func Judge(result Result, limits Limits) []Verdict {
-	if result.Config.Workload != WorkloadLadder {
-		return []Verdict{}
-	}
-
-	verdicts := judgeMeasurements(result, limits)
-	for i, undisturbed := range judgeMeasurements(result.withoutBusySteps(), limits) {
-		if verdicts[i].isBelowPolicy() && !undisturbed.isBelowPolicy() {
-			verdicts[i].Verdict = VerdictUndetermined
-			verdicts[i].Message = "this machine was too busy to judge the storage; it measured that " + verdicts[i].Message
-		}
+	verdicts := []Verdict{}
+	for _, decision := range decide(result, limits) {
+		verdicts = append(verdicts, decision.verdict)
 	}
 	return verdicts
 }
 
+// A decision is a verdict on one criterion, with the measurements that it rests on.
+type decision struct {
+	verdict      Verdict
+	value, limit float64
+
+	// cells holds the measurement that is the value, or the two whose quotient it is. It is empty if there is no value.
+	cells []cell
+
+	undecided      []readEstimate // undecided holds the reads that are missing, or too close to the limit.
+	wasMachineBusy bool           // wasMachineBusy is set if the limit was missed only on a busy machine.
+}
+
+func (d decision) isBelowPolicy() bool { return d.verdict.isBelowPolicy() }
+
+// A cell identifies one measurement of a step: its rate, or its average time to first byte.
+type cell struct {
+	op          string
+	size        int64
+	threads     int
+	isFirstByte bool
+}
+
+func (s StepResult) rateCell() cell { return cell{op: s.Op, size: s.Size, threads: s.Threads} }
+
+func (s StepResult) firstByteCell() cell {
+	return cell{op: s.Op, size: s.Size, threads: s.Threads, isFirstByte: true}
+}
+
+// decide returns the decisions behind the verdicts of [Judge].
+func decide(result Result, limits Limits) []decision {
+	if result.Config.Workload != WorkloadLadder {
+		return nil
+	}
+
+	decisions := judgeMeasurements(result, limits)
+	for i, undisturbed := range judgeMeasurements(result.withoutBusySteps(), limits) {
+		if d := &decisions[i]; d.isBelowPolicy() && !undisturbed.isBelowPolicy() {
+			d.wasMachineBusy = true
+			d.verdict.Verdict = VerdictUndetermined
+			d.verdict.Message = "this machine was too busy to judge the storage; it measured that " + d.verdict.Message
+		}
+	}
+	return decisions
+}
+
 func (v Verdict) isBelowPolicy() bool { return v.Verdict == VerdictBelowPolicy }
 
-// judgeMeasurements returns the verdicts on the measured values, whatever caused them.
-func judgeMeasurements(result Result, limits Limits) []Verdict {
-	return []Verdict{
+// judgeMeasurements returns the decisions on the measured values, whatever caused them.
+func judgeMeasurements(result Result, limits Limits) []decision {
+	return []decision{
 		judgeThroughput(result, limits.Throughput),
 		judgeTTFB(result, limits.TTFB),
 		judgeStability(result, limits),
@@ -90,6 +128,7 @@ func (r *Result) ApplyLimits(limits Limits) {
 	if r.Config.Workload == WorkloadLadder {
 		r.LimitRate = limits.Throughput
 		r.LimitTTFB = toMilliseconds(limits.TTFB)
+		r.limits = &limits
 	}
 
 	switch {
@@ -132,7 +171,7 @@ func okOrBelowPolicy(meetsLimit bool) string {
 // their rate mostly reflects the time per request.
 //
 // One fast step is enough to pass. The verdict is a failure only if every read step for that size was too slow.
-func judgeThroughput(result Result, minRate float64) Verdict {
+func judgeThroughput(result Result, minRate float64) decision {
 	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %s MB/s", formatLimit(minRate))}
 
 	size := result.Config.largestObjectSize()
@@ -149,7 +188,7 @@ func judgeThroughput(result Result, minRate float64) Verdict {
 	if !best.isMeasured() || best.Rate < minRate && len(undecided) > 0 {
 		verdict.Verdict = VerdictUndetermined
 		verdict.Message = result.describeUndecidedReads(undecided)
-		return verdict
+		return decision{verdict: verdict, limit: minRate, undecided: undecided}
 	}
 
 	verdict.Verdict = okOrBelowPolicy(best.Rate >= minRate)
@@ -157,12 +196,12 @@ func judgeThroughput(result Result, minRate float64) Verdict {
 	verdict.Seen = fmt.Sprintf("%.1f MB/s with %s", best.Rate, formatThreadCount(best.Threads))
 	verdict.Message = fmt.Sprintf("%s objects are read at %.1f MB/s, %s the minimum is %s MB/s",
 		FormatSize(size), best.Rate, verdict.conjunction(), formatLimit(minRate))
-	return verdict
+	return decision{verdict: verdict, value: best.Rate, limit: minRate, cells: []cell{best.rateCell()}}
 }
 
 // judgeTTFB judges the worst average time to first byte among the read steps of all object sizes.
 // One slow step is enough to fail. A pass requires that every read step was fast enough.
-func judgeTTFB(result Result, limit time.Duration) Verdict {
+func judgeTTFB(result Result, limit time.Duration) decision {
 	limitMillis := toMilliseconds(limit)
 	verdict := Verdict{Name: CriterionTTFB, Want: fmt.Sprintf("less than %s ms on average", formatLimit(limitMillis))}
 
@@ -179,7 +218,7 @@ func judgeTTFB(result Result, limit time.Duration) Verdict {
 	if worst.TTFB == nil || worst.TTFB.Avg < limitMillis && len(undecided) > 0 {
 		verdict.Verdict = VerdictUndetermined
 		verdict.Message = result.describeUndecidedReads(undecided)
-		return verdict
+		return decision{verdict: verdict, limit: limitMillis, undecided: undecided}
 	}
 
 	average := worst.TTFB.Avg
@@ -189,7 +228,7 @@ func judgeTTFB(result Result, limit time.Duration) Verdict {
 		average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
 	verdict.Message = fmt.Sprintf("the average time to first byte reaches %.1f ms, %s the limit is %s ms",
 		average, verdict.conjunction(), formatLimit(limitMillis))
-	return verdict
+	return decision{verdict: verdict, value: average, limit: limitMillis, cells: []cell{worst.firstByteCell()}}
 }
 
 // conjunction returns the word between the measured value and the limit in the verdict's message.

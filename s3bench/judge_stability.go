@@ -8,7 +8,7 @@ const maxAlwaysStableTTFBMillis = 10
 
 // judgeStability judges how much worse throughput or time to first byte gets when more threads read objects of the
 // same size. An improvement, however large, does not count as instability.
-func judgeStability(result Result, limits Limits) Verdict {
+func judgeStability(result Result, limits Limits) decision {
 	verdict := Verdict{
 		Name: CriterionStability,
 		Want: fmt.Sprintf("no more than %s times worse with more threads", formatLimit(limits.Stability)),
@@ -43,12 +43,17 @@ func judgeStability(result Result, limits Limits) Verdict {
 		verdict.Verdict = VerdictOK
 		verdict.Message = "throughput and time to first byte are stable with more threads"
 	}
-	return verdict
+
+	if verdict.Verdict == VerdictUndetermined {
+		return decision{verdict: verdict, limit: limits.Stability, undecided: undecided}
+	}
+	return decision{verdict: verdict, value: worst.factor, limit: limits.Stability, cells: worst.cells}
 }
 
 // A scalingDegradation is the factor by which a measurement gets worse from one thread count to a higher one.
 type scalingDegradation struct {
 	fewer, more readEstimate
+	cells       []cell
 	factor      float64
 	factorRange valueRange
 	description string
@@ -92,6 +97,7 @@ func throughputDegradation(fewer, more readEstimate) scalingDegradation {
 	return scalingDegradation{
 		fewer:       fewer,
 		more:        more,
+		cells:       []cell{fewer.rateCell(), more.rateCell()},
 		factor:      fewer.Rate / more.Rate,
 		factorRange: fewer.rateRange.dividedBy(more.rateRange),
 		description: fmt.Sprintf(
@@ -107,6 +113,7 @@ func ttfbDegradation(fewer, more readEstimate) scalingDegradation {
 	return scalingDegradation{
 		fewer:       fewer,
 		more:        more,
+		cells:       []cell{fewer.firstByteCell(), more.firstByteCell()},
 		factor:      more.TTFB.Avg / max(fewer.TTFB.Avg, 0.001),
 		factorRange: more.ttfbRange.dividedBy(fewer.ttfbRange),
 		description: fmt.Sprintf(

@@ -403,7 +403,7 @@ func TestLimitsAreDrawn(t *testing.T) {
 
 	labels := map[string][]string{}
 	for _, group := range groupSteps(result.Steps) {
-		for _, chart := range buildCharts(result, group) {
+		for _, chart := range buildCharts(result, group, nil) {
 			if chart.Limit != nil {
 				labels[group[0].name()] = append(labels[group[0].name()], chart.Title+": "+chart.Limit.Label)
 				assert.Greater(t, chart.Limit.At, standardChartFrame.Top-0.1)
@@ -413,8 +413,8 @@ func TestLimitsAreDrawn(t *testing.T) {
 	}
 
 	assert.Equal(t, map[string][]string{
-		"GET 64 KiB": {"Time to first byte, ms: average below 50.0"},
-		"GET 2 MiB":  {"Rate, MB/s: at least 100", "Time to first byte, ms: average below 50.0"},
+		"GET 64 KiB": {"Read 64 KiB: time to first byte, ms: average below 50"},
+		"GET 2 MiB":  {"Read 2 MiB: speed, MB/s: needs 100", "Read 2 MiB: time to first byte, ms: average below 50"},
 	}, labels)
 }
 

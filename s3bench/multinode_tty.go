@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -17,87 +18,114 @@ const (
 	totalsRowLabel = "all"
 )
 
-// WriteMultiNodeTTY writes a multi-node result for a terminal: the verdicts, and then a table for each operation and
-// object size. Each node has a row that shows, for each thread count, its rate alone and together with the others.
+// WriteMultiNodeTTY writes a multi-node result for a terminal: each node's deciding values as bars, a table for each
+// operation and object size, and last the verdict. In a table, each node has a row that shows, for each thread count,
+// its rate alone and together with the others.
 func WriteMultiNodeTTY(w io.Writer, result MultiNodeResult, term terminal.Terminal) error {
 	page := newTerminalPage(term)
-
-	page.writeOverallVerdict(result.Verdict, "")
-	for _, node := range result.Nodes {
-		page.writeNodeSummary(node)
-	}
+	nodes := xslices.Map(result.Nodes, newNodeReport)
 
 	// The first node that completed the simultaneous run supplies the header and the list of steps.
-	if i := slices.IndexFunc(result.Nodes, func(node NodeResults) bool { return node.Together != nil }); i >= 0 {
-		reference := result.Nodes[i].Together
-		page.WriteNewline()
+	if i := slices.IndexFunc(nodes, func(node nodeReport) bool { return node.Together != nil }); i >= 0 {
+		reference := nodes[i].Together
 		page.writeTitle(*reference)
-		page.writeWrapped(0, fmt.Sprintf("%s at %s", reference.Bucket, reference.Endpoint))
-		page.writeWrapped(0, fmt.Sprintf(
-			"Measured from %s, first one at a time and then all together; MB = 10^6 bytes. "+
-				"The last row shows the combined rate, also as a percentage of the sum of the separate rates.",
-			english.Count(len(result.Nodes), "node"),
-		))
+		page.writeDimText(fmt.Sprintf("from %s, each alone and then all together; the second run decides",
+			english.Count(len(nodes), "node")))
+		page.writeNodeGauges(nodes)
 
 		for _, group := range groupSteps(reference.Steps) {
-			page.writeMultiNodeGroup(result, group)
+			page.writeMultiNodeGroup(nodes, result.Sums, group)
 		}
+		page.writeLegend(gaugesOfAll(nodes), `"all" is the sum together, and its % of the sum alone.`)
 	}
+
+	for _, node := range nodes {
+		page.writeNodeRemarks(node)
+	}
+	page.WriteNewline()
+	page.writeConclusion(concludeForNodes(result.Verdict, nodes))
 
 	_, err := w.Write(page.Bytes())
 	return err
 }
 
-// writeMultiNodeGroup writes the rates of all nodes for one operation and object size.
-// It puts as many thread counts side by side as the terminal allows, and continues in further tables.
-func (p *terminalPage) writeMultiNodeGroup(result MultiNodeResult, group []StepResult) {
-	nameWidth := len(totalsRowLabel)
-	for _, node := range result.Nodes {
-		nameWidth = max(nameWidth, p.TextWidth(node.Node))
-	}
-
-	p.WriteNewline()
-	p.writeBoldLine(group[0].operationAndSizeTitle() + ", " + group[0].Unit)
-
-	stepsPerTable := max(1, (p.Width()-nameWidth)/(2*nodeRateColumnWidth))
-	for steps := range slices.Chunk(group, stepsPerTable) {
-		p.writeMultiNodeTableHeader(steps, nameWidth)
-		for _, node := range result.Nodes {
-			p.writeNodeRow(node, steps, nameWidth)
+// writeNodeGauges writes the bars of each node, all to the same scale.
+func (p *terminalPage) writeNodeGauges(nodes []nodeReport) {
+	columns := p.measureGauges(gaugesOfAll(nodes))
+	for _, node := range nodes {
+		if len(node.gauges) > 0 {
+			p.WriteNewline()
+			p.writeBoldLine(node.Node)
+			p.writeGauges(node.gauges, columns)
 		}
-		p.writeTotalsRow(result.Sums, steps, nameWidth)
 	}
 }
 
-// writeMultiNodeTableHeader writes two lines: the thread counts, and below each the labels "alone" and "together".
+// writeMultiNodeGroup writes the rates of all nodes for one operation and object size, and also their times to first
+// byte if one of those is a deciding value.
+// It puts as many thread counts side by side as the terminal allows, and continues in further tables.
+func (p *terminalPage) writeMultiNodeGroup(nodes []nodeReport, totals []StepTotal, group []StepResult) {
+	nameWidth := len(totalsRowLabel)
+	showsFirstByte := false
+	for _, node := range nodes {
+		nameWidth = max(nameWidth, p.TextWidth(node.Node))
+		for _, step := range group {
+			showsFirstByte = showsFirstByte || toneOfCell(node.gauges, step.firstByteCell()) != ""
+		}
+	}
+
+	stepsPerTable := max(1, (p.Width()-nameWidth)/(2*nodeRateColumnWidth))
+	for steps := range slices.Chunk(group, stepsPerTable) {
+		p.WriteNewline()
+		p.writeMultiNodeTableHeader(steps, nameWidth)
+		for _, node := range nodes {
+			p.writeNodeRow(node, steps, nameWidth, StepResult.formatRate, StepResult.rateCell)
+		}
+		p.writeTotalsRow(totals, steps, nameWidth)
+
+		if showsFirstByte {
+			p.writeDimLine("first byte, ms")
+			for _, node := range nodes {
+				p.writeNodeRow(node, steps, nameWidth, StepResult.formatFirstByte, StepResult.firstByteCell)
+			}
+		}
+	}
+}
+
+// writeMultiNodeTableHeader writes the title, the thread counts, and below each the labels "alone" and "together".
 func (p *terminalPage) writeMultiNodeTableHeader(steps []StepResult, nameWidth int) {
-	threadsLine := strings.Repeat(" ", nameWidth)
-	columnsLine := strings.Repeat(" ", nameWidth)
+	threadsLine := strings.Repeat(" ", nameWidth-1)
+	columnsLine := threadsLine
 	for _, step := range steps {
 		threadsLine += fmt.Sprintf("%*s", 2*nodeRateColumnWidth, formatThreadCount(step.Threads))
 		columnsLine += fmt.Sprintf("%*s%*s", nodeRateColumnWidth, "alone", nodeRateColumnWidth, "together")
 	}
 
+	p.writeBoldLine(steps[0].label() + ", " + steps[0].Unit)
 	p.writeDimLine(threadsLine)
 	p.writeDimLine(columnsLine)
 }
 
-// writeNodeRow writes one node's rates, alone and together, for each of the steps.
-func (p *terminalPage) writeNodeRow(node NodeResults, steps []StepResult, nameWidth int) {
-	cells := []string{node.Node, strings.Repeat(" ", nameWidth-p.TextWidth(node.Node))}
+// writeNodeRow writes one kind of a node's measurements, alone and together, for each of the steps.
+func (p *terminalPage) writeNodeRow(
+	node nodeReport, steps []StepResult, nameWidth int, format func(StepResult) string, cellOf func(StepResult) cell,
+) {
+	row := []terminal.Span{{Text: node.Node + strings.Repeat(" ", nameWidth-p.TextWidth(node.Node))}}
 	for _, step := range steps {
 		alone, together := node.findAloneAndTogetherSteps(step)
-		cells = append(cells, p.alignRateCell(alone.formatRate()), p.alignRateCell(together.formatRate()))
+		row = append(row,
+			p.formatCell(format(alone), nodeRateColumnWidth, ""),
+			p.formatCell(format(together), nodeRateColumnWidth, toneOfCell(node.gauges, cellOf(step))),
+		)
 	}
-
-	p.WriteLine(0, terminal.Span{Text: strings.Join(cells, "")})
+	p.writeRow(row)
 }
 
 // writeTotalsRow writes the table row with the totals of all nodes. Each benchmark step gets two cells. The second cell
 // is the total rate while all nodes ran together. The first cell gives that rate as a percentage of the total from the
 // runs in which each node was alone.
 func (p *terminalPage) writeTotalsRow(totals []StepTotal, steps []StepResult, nameWidth int) {
-	cells := []string{fmt.Sprintf("%-*s", nameWidth, totalsRowLabel)}
+	row := fmt.Sprintf("%-*s", nameWidth, totalsRowLabel)
 
 	for _, step := range steps {
 		i := slices.IndexFunc(totals, func(total StepTotal) bool {
@@ -109,31 +137,39 @@ func (p *terminalPage) writeTotalsRow(totals []StepTotal, steps []StepResult, na
 			percentage = fmt.Sprintf("%.0f%%", 100*totals[i].Together/totals[i].Alone)
 			rate = formatMeasurement(totals[i].Together)
 		}
-		cells = append(cells, p.alignRateCell(percentage), p.alignRateCell(rate))
+		row += p.formatCell(percentage, nodeRateColumnWidth, "").Text + p.formatCell(rate, nodeRateColumnWidth, "").Text
 	}
 
-	p.writeBoldLine(strings.Join(cells, ""))
+	p.writeBoldLine(strings.TrimRight(row, " "))
 }
 
-// alignRateCell returns text right-aligned in a column of the multi-node table, with at least one leading space.
-func (p *terminalPage) alignRateCell(text string) string {
-	return p.alignRight(text, nodeRateColumnWidth)
-}
+// writeNodeRemarks writes why a node has no result, and the problems of both of its runs.
+func (p *terminalPage) writeNodeRemarks(node nodeReport) {
+	var remarks []remark
+	if reason := node.explainMissingVerdict(); reason != "" {
+		remarks = append(remarks, remark{Tone: toneUnknown, Label: "No result", Text: reason})
+	}
 
-// writeNodeSummary writes a node's verdicts from the simultaneous run, and the problems of both of its runs.
-func (p *terminalPage) writeNodeSummary(node NodeResults) {
+	if node.Together != nil {
+		remarks = append(remarks, listRemarks(*node.Together)...)
+	}
+	if node.Alone != nil {
+		// Only the simultaneous run is judged, so the warnings of the other would repeat or contradict its own.
+		notes := append(newNotes(node.Alone.Notes...), newNotes(node.Alone.describeEarlyEnd())...)
+		remarks = append(remarks, xslices.Filter(notes, func(note remark) bool {
+			return !slices.ContainsFunc(remarks, func(r remark) bool { return r.Text == note.Text })
+		})...)
+	}
+
+	withLeftovers := xslices.Filter([]*Result{node.Alone, node.Together}, func(r *Result) bool { return r != nil && len(r.Left) > 0 })
+	if len(remarks) == 0 && len(withLeftovers) == 0 {
+		return
+	}
+
+	p.WriteNewline()
 	p.writeBoldLine(node.Node)
-	if node.Failed != "" {
-		p.WriteParagraph(2, 4, terminal.Span{Text: "? " + node.Failed})
-	}
-
-	for _, result := range []*Result{node.Alone, node.Together} {
-		if result == nil {
-			continue
-		}
-		if result == node.Together {
-			p.writeCriteria(*result)
-		}
-		p.writeNotesAndLeftovers(*result)
+	p.writeRemarks(remarks)
+	for _, run := range withLeftovers {
+		p.writeLeftovers(*run)
 	}
 }

@@ -71,8 +71,13 @@ func (r *benchmarkRun) isStepDecided(soFar StepResult) bool {
 // The remaining steps cannot make the verdict good, and on a slow storage or a busy machine they would take minutes.
 // The writes and reads of the first size always run in full.
 func (r *benchmarkRun) hasFailedLongEnough() bool {
-	if len(r.result.Steps) < 2*len(r.config.Threads) || time.Since(r.result.Started) < maxFailingRunTime {
+	if len(r.result.Steps) < r.config.stepsPerSize() || time.Since(r.result.Started) < maxFailingRunTime {
 		return false
 	}
-	return slices.ContainsFunc(judgeMeasurements(r.result, *r.config.DecideBy), Verdict.isBelowPolicy)
+	return r.hasMissedLimit()
+}
+
+// hasMissedLimit reports whether a finished step of a quick run has missed a limit.
+func (r *benchmarkRun) hasMissedLimit() bool {
+	return slices.ContainsFunc(judgeMeasurements(r.result, *r.config.DecideBy), decision.isBelowPolicy)
 }

@@ -2,6 +2,7 @@ package s3bench_test
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -48,8 +49,10 @@ func TestQuickRun(t *testing.T) {
 
 			runWithFakeClock(t, fakes3.Options{Intercept: delay}, func(t *testing.T, server *fakes3.Server, bucket *store.Store) {
 				config := s3bench.Config{Sizes: []int64{16 << 10, 20 << 10, 24 << 10}, DecideBy: &limits}
-				result, err := s3bench.Run(t.Context(), bucket, config, nil)
+				var progress progressLog
+				result, err := s3bench.Run(t.Context(), bucket, config, progress.record)
 				require.NoError(t, err)
+				progress.requireHonest(t, result)
 				result.ApplyLimits(limits)
 
 				assert.Equal(t, test.verdict, result.Verdict, result.Verdicts)
@@ -62,4 +65,50 @@ func TestQuickRun(t *testing.T) {
 			})
 		})
 	}
+}
+
+var timeLeftPattern = regexp.MustCompile(`(about|up to) (\d+) (s|min) left$`)
+
+// A progressLog holds the updates of a run, with their times.
+type progressLog struct {
+	updates []s3bench.ProgressUpdate
+	times   []time.Time
+}
+
+func (l *progressLog) record(update s3bench.ProgressUpdate) {
+	l.updates = append(l.updates, update)
+	l.times = append(l.times, time.Now())
+}
+
+// requireHonest verifies that each step has reported its result once, and that the times left were near the truth.
+func (l *progressLog) requireHonest(t *testing.T, result s3bench.Result) {
+	t.Helper()
+	end := l.times[len(l.times)-1]
+
+	var reported, measured []float64
+	estimates := 0
+	for i, update := range l.updates {
+		if update.IsStepDone {
+			reported = append(reported, update.Rate)
+			continue
+		}
+
+		match := timeLeftPattern.FindStringSubmatch(update.String())
+		require.NotNil(t, match, update)
+		shown, err := time.ParseDuration(match[2] + match[3][:1])
+		require.NoError(t, err)
+
+		if left := end.Sub(l.times[i]); match[1] == "about" {
+			estimates++
+			require.InDelta(t, left.Seconds(), shown.Seconds(), 5+left.Seconds()/3, update)
+		} else {
+			require.GreaterOrEqual(t, shown, left, update)
+		}
+	}
+
+	for _, step := range result.Steps {
+		measured = append(measured, step.Rate)
+	}
+	require.ElementsMatch(t, measured, reported)
+	require.Greater(t, estimates, len(l.updates)/2, "most of the run has an estimate")
 }

@@ -44,6 +44,9 @@ type Result struct {
 	Left     []string  `json:"left"` // Left lists the objects and uploads that could not be deleted.
 	// Remove is the command that deletes the objects that the run left in the bucket.
 	Remove string `json:"remove,omitempty"`
+
+	// limits holds the limits against which the result was judged. It is nil in a result that was read from a file.
+	limits *Limits
 }
 
 // These are the operations that a step can measure, as stored in StepResult.Op.

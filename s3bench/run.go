@@ -29,16 +29,6 @@ const (
 // ErrObjectLock is returned by [Run] for a bucket with object lock, unless Config.AllowObjectLock is set.
 var ErrObjectLock = errors.New("the bucket has object lock, so test objects might be impossible to delete")
 
-// A ProgressUpdate reports the current state of a running benchmark.
-type ProgressUpdate struct {
-	Step, Steps int    // Step is the number of the current step, counted from 1, and Steps is the total.
-	What        string // What names the current operation and object size, such as "PUT 1 MiB".
-	Threads     int
-	Rate        float64
-	Unit        string // Unit is the unit of Rate, either "MB/s" or "requests/s".
-	Written     int64  // Written is the number of bytes that the run has written so far.
-}
-
 // A benchmarkRun is the state of one call to Run.
 type benchmarkRun struct {
 	// ctx ends when measuring must stop, which is earlier than the deadline of the whole run.
@@ -57,6 +47,7 @@ type benchmarkRun struct {
 	result       Result
 	totalSteps   int
 	currentStep  int // currentStep is the number of the running step, counted from 1.
+	forecast     timeForecast
 	lastObjectID atomic.Uint64
 
 	// lostConnectionsInSteps is the number of lost connections that the steps have already reported as errors.

@@ -216,29 +216,6 @@ func (r *benchmarkRun) workersExitReason(step *activeStep) string {
 	return EndedByteLimit
 }
 
-// reportProgress passes the mean rate of the last second to the run's progress callback, if there is one.
-func (r *benchmarkRun) reportProgress(headline StepResult, rates []float64, maxRate float64) {
-	if r.onProgress == nil {
-		return
-	}
-
-	update := ProgressUpdate{
-		Step:    r.currentStep,
-		Steps:   r.totalSteps,
-		What:    headline.name(),
-		Threads: headline.Threads,
-		Unit:    headline.Unit,
-		Written: r.writeBudget.spent(),
-	}
-
-	lastSecond := rates[max(0, len(rates)-int(time.Second/RateWindow)):]
-	for _, rate := range lastSecond {
-		update.Rate += rate / float64(len(lastSecond))
-	}
-	update.Rate = min(update.Rate, maxRate)
-	r.onProgress(update)
-}
-
 // maxRate returns the highest rate that the running step may report.
 func (s *activeStep) maxRate() float64 {
 	s.mu.Lock()

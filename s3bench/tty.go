@@ -1,6 +1,7 @@
 package s3bench
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -27,36 +28,36 @@ const (
 // maxLeftoversShown limits the undeleted objects that the terminal report lists. The JSON report lists them all.
 const maxLeftoversShown = 16
 
-const belowPolicyFix = "fix: look for a slow network link, a proxy or an overloaded S3 server; " +
-	"the limits are Carbonio's, unless the settings policy.s3_* change them"
-
-// WriteTTY writes a result for a terminal: the verdict, and then a summary of the steps.
+// WriteTTY writes a result for a terminal: the deciding values as bars, a summary of the steps, and last the verdict.
 //
 // If term.Verbose is set, tables of percentiles replace the summary. They have the layout of
 // github.com/zextras/s3-benchmark, with a sparkline under each column that shows how the value changes with the thread
 // count.
 func WriteTTY(w io.Writer, result Result, term terminal.Terminal) error {
 	page := newTerminalPage(term)
+	gauges := buildGauges(result)
 
-	page.writeOverallVerdict(result.Verdict, verdictSuffix(result))
-	page.writeCriteria(result)
-	if result.Verdict == VerdictBelowPolicy {
-		page.writeWrapped(2, belowPolicyFix)
+	page.writeTitle(result)
+	page.writeDimText(result.describeRun())
+	if len(gauges) > 0 {
+		page.WriteNewline()
+		page.writeGauges(gauges, page.measureGauges(gauges))
 	}
-	page.writeNotesAndLeftovers(result)
-
-	page.WriteNewline()
-	page.writeHeader(result)
 
 	if term.Verbose {
 		for _, group := range groupSteps(result.Steps) {
 			page.writeStepGroup(group)
 		}
 		page.WriteNewline()
-		page.writeOverallVerdict(result.Verdict, verdictSuffix(result))
+		page.writeDimText("Times are in ms, and MB = 10^6 bytes. Measured by carbonio-check " + result.Tool + ".")
 	} else {
-		page.writeSummary(result)
+		page.writeSummary(result, gauges)
 	}
+
+	page.WriteNewline()
+	page.writeRemarks(listRemarks(result))
+	page.writeLeftovers(result)
+	page.writeConclusion(conclude(result, gauges))
 
 	_, err := w.Write(page.Bytes())
 	return err
@@ -85,18 +86,17 @@ func (p *terminalPage) writeDimLine(text string) {
 	p.WriteLine(0, terminal.Span{Text: text, Style: terminal.StyleDim})
 }
 
-// writeTitle writes the first line of the report, which names the program version and the workload.
-func (p *terminalPage) writeTitle(result Result) {
-	p.writeBoldLine(strings.TrimSpace("carbonio-check " + result.Tool + "  s3bench " + result.Config.Workload))
+// writeDimText writes dim text, wrapped to the width of the terminal.
+func (p *terminalPage) writeDimText(text string) {
+	p.WriteParagraph(0, 0, terminal.Span{Text: text, Style: terminal.StyleDim})
 }
 
-func (p *terminalPage) writeHeader(result Result) {
-	p.writeTitle(result)
-	p.writeWrapped(0, strings.TrimSpace(fmt.Sprintf("%s  %s at %s", result.Node, result.Bucket, result.Endpoint)))
-	p.writeWrapped(0, fmt.Sprintf(
-		"took %.0f s and wrote %s, %s; MB = 10^6 bytes, times in ms",
-		float64(result.Took)/1e9, FormatSize(result.Written), result.Payload,
-	))
+// writeTitle writes the first line of the report, which names the bucket.
+func (p *terminalPage) writeTitle(result Result) {
+	p.WriteParagraph(0, 0,
+		terminal.Span{Text: "S3 benchmark of bucket " + result.Bucket, Style: terminal.StyleBold},
+		terminal.Span{Text: " at " + result.Endpoint},
+	)
 }
 
 // writeStepGroup writes the steps for one operation and object size.
@@ -216,53 +216,28 @@ func (p *terminalPage) formatSparkline(values []float64, width int) string {
 	return strings.Repeat(" ", width-len(values)) + terminal.Sparkline(values, p.asciiOnly)
 }
 
-// verdictSuffix returns the text that follows the overall verdict, such as ", 1 warning".
-func verdictSuffix(result Result) string {
-	suffix := ""
-	if len(result.Warnings) > 0 {
-		suffix += ", " + english.Count(len(result.Warnings), "warning")
-	}
-	if result.Interrupted {
-		suffix += " (INTERRUPTED)"
-	}
-	return suffix
+// toneStyles maps each tone to its style on a terminal.
+var toneStyles = map[tone]terminal.Style{
+	tonePass:    terminal.StyleGreen,
+	toneWarn:    terminal.StyleYellow,
+	toneFail:    terminal.StyleRed,
+	toneUnknown: terminal.StyleMagenta,
+	toneNeutral: terminal.StyleBold,
 }
 
-// writeCriteria writes one line for each criterion and for each warning.
-func (p *terminalPage) writeCriteria(result Result) {
-	for _, criterion := range result.Verdicts {
-		mark := terminal.Span{Text: "✓", Style: terminal.StyleGreen}
-		switch criterion.Verdict {
-		case VerdictBelowPolicy:
-			mark = terminal.Span{Text: "✗", Style: terminal.StyleRed}
-		case VerdictUndetermined:
-			mark = terminal.Span{Text: "?"}
-		}
-
-		text := fmt.Sprintf(" %-10s  %s", criterion.Name, criterion.Message)
-		p.WriteParagraph(2, 16, mark, terminal.Span{Text: text})
-	}
-
-	for _, warning := range result.Warnings {
-		mark := terminal.Span{Text: "!", Style: terminal.StyleYellow}
-		p.WriteParagraph(2, 16, mark, terminal.Span{Text: fmt.Sprintf(" %-10s  %s", "warning", warning)})
+func (p *terminalPage) writeRemarks(remarks []remark) {
+	for _, remark := range remarks {
+		label := terminal.Span{Text: remark.Label + ":", Style: toneStyles[remark.Tone]}
+		p.WriteParagraph(0, 2, label, terminal.Span{Text: " " + remark.Text})
 	}
 }
 
-// writeNotesAndLeftovers writes the result's notes, the reason for an early end, and any objects left in the bucket.
-func (p *terminalPage) writeNotesAndLeftovers(result Result) {
-	for _, note := range result.Notes {
-		p.writeWrapped(2, "note: "+note)
-	}
-	if result.Stopped != "" {
-		p.writeWrapped(2, "stopped early: "+result.Stopped)
-	}
-
+// writeLeftovers writes the objects that were left in the bucket, and the command that removes them.
+func (p *terminalPage) writeLeftovers(result Result) {
 	if len(result.Left) == 0 {
 		return
 	}
 
-	p.WriteNewline()
 	p.WriteLine(0, terminal.Span{
 		Text:  fmt.Sprintf("LEFT IN THE BUCKET (%d)", len(result.Left)),
 		Style: terminal.StyleRed,
@@ -273,11 +248,21 @@ func (p *terminalPage) writeNotesAndLeftovers(result Result) {
 	p.WriteLine(2, terminal.Span{Text: "to remove them: " + cmp.Or(result.Remove, "carbonio-check s3bench clean")})
 }
 
-// writeOverallVerdict writes the verdict in capitals, followed by suffix.
-func (p *terminalPage) writeOverallVerdict(verdict, suffix string) {
-	style := terminal.StyleGreen
-	if verdict == VerdictBelowPolicy || verdict == VerdictUndetermined {
-		style = terminal.StyleRed
+// writeConclusion writes the fix, if there is one, and the verdict.
+func (p *terminalPage) writeConclusion(c conclusion) {
+	if c.Fix != "" {
+		p.writeRemarks([]remark{{Tone: toneNeutral, Label: "Fix", Text: c.Fix}})
 	}
-	p.WriteLine(0, terminal.Span{Text: strings.ToUpper(verdict) + suffix, Style: style})
+	if !bytes.HasSuffix(p.Bytes(), []byte("\n\n")) {
+		p.WriteNewline()
+	}
+
+	rest := ""
+	if c.Scope != "" {
+		rest += " " + c.Scope
+	}
+	if c.Reason != "" {
+		rest += ": " + c.Reason
+	}
+	p.WriteParagraph(0, 0, terminal.Span{Text: c.Headline, Style: toneStyles[c.Tone]}, terminal.Span{Text: rest})
 }

@@ -119,12 +119,14 @@ func (r *benchmarkRun) measureStep(plan stepPlan) {
 	defer timerDelays.Stop()
 
 	start := time.Now()
+	r.startForecast(start)
 	steps := r.executeStep(plan)
 	wasBusy := timerDelays.Total(start, time.Now()).Seconds() > maxTimerDelayShare*time.Since(start).Seconds()
 	for _, step := range steps {
 		step.MachineBusy = wasBusy
 		r.result.Steps = append(r.result.Steps, step)
 	}
+	r.finishProgress(plan.headline, steps)
 
 	if r.config.isQuick() && r.currentStep < r.totalSteps && !r.isStopped() && r.hasFailedLongEnough() {
 		r.result.Stopped = "the storage had already missed a limit"

@@ -18,7 +18,8 @@ func newFleetS3benchCommand(suite checks.Suite) *cobra.Command {
 		Short: "Measure the speed of the S3 object storage from all mailstores",
 		Long: `Measure the speed of an S3 bucket from each mailstore in the inventory. The mailstores run
 the benchmark one at a time, and then all at the same time. The result shows the speed
-of each mailstore while the others are busy, and the total speed of the storage.
+of each mailstore while the others are busy, and the total speed of the storage. It
+ends with the verdict, which names the mailstores that are too slow or have no result.
 
 Each mailstore runs the benchmark twice, and the --bytes limit applies to each run.
 For details on the bucket, the access keys and the requirements, run

@@ -14,7 +14,8 @@ import (
 
 const s3benchHelp = `Measure the speed of an S3 bucket. Carbonio requires primary storage to deliver at
 least 100 MB/s, with a time to first byte below 50 ms. Both values must be stable.
-Slow writes cause a warning.
+Slow writes cause a warning. The result shows each of these values as a bar against
+its limit, and ends with the verdict, such as FAST ENOUGH or TOO SLOW.
 
 The benchmark runs in steps, each with a different object size or number of threads.
 A step ends as soon as it is clear whether the requirements are met, so a run usually

@@ -1,16 +1,13 @@
 package bench
 
 import (
-	"fmt"
 	"io"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
 
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/words/english"
 	"carbonio-check/report/terminal"
 	"carbonio-check/s3bench"
 )
@@ -27,17 +24,12 @@ func startProgress(env app.Env) (show func(s3bench.ProgressUpdate), stop func())
 	}
 
 	line := &progressLine{screen: screen, width: terminal.DetectWidth(screen)}
-	show = func(update s3bench.ProgressUpdate) {
-		line.draw(fmt.Sprintf("  step %d of %d  %s, %s  %.1f %s  %s written",
-			update.Step, update.Steps, update.What, english.Count(update.Threads, "thread"),
-			update.Rate, update.Unit, s3bench.FormatSize(update.Written)))
-	}
-	return show, line.erase
+	return line.draw, line.erase
 }
 
-// A progressLine is a line of a terminal that is overwritten with each update.
+// A progressLine is a line of a terminal that is overwritten with each update. It moves down after each finished step.
 type progressLine struct {
-	screen *os.File
+	screen io.Writer
 	width  int
 
 	mu        sync.Mutex
@@ -45,24 +37,29 @@ type progressLine struct {
 	isErased  bool
 }
 
-func (l *progressLine) draw(text string) {
+func (l *progressLine) draw(update s3bench.ProgressUpdate) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.isErased || time.Since(l.lastDrawn) < minRedrawInterval {
+	if l.isErased || !update.IsStepDone && time.Since(l.lastDrawn) < minRedrawInterval {
 		return
 	}
 
+	text := ansi.Truncate(update.String(), l.width-1, "...")
+	if update.IsStepDone {
+		text += "\n"
+	}
+
 	l.lastDrawn = time.Now()
-	_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight+ansi.Truncate(text, l.width-1, "..."))
+	_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight+text)
 }
 
-// erase clears the line and ignores all later updates.
+// erase leaves the line empty, as a gap before the result, and ignores all later updates.
 func (l *progressLine) erase() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	if !l.isErased && !l.lastDrawn.IsZero() {
-		_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight)
+		_, _ = io.WriteString(l.screen, "\r"+ansi.EraseLineRight+"\n")
 	}
 	l.isErased = true
 }
