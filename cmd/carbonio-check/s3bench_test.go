@@ -182,7 +182,7 @@ func TestS3benchInterrupted(t *testing.T) {
 			require.NoError(t, b.Process.Signal(signal))
 			require.Equal(t, int(app.ExitInterrupted), exitCode(b.Wait()), b.output.String())
 			b.requireCleanInterrupt(t)
-			assert.Contains(t, b.output.String(), "INTERRUPTED")
+			assert.Contains(t, b.output.String(), "the run was interrupted")
 		})
 	}
 }
