@@ -116,9 +116,9 @@ func newGauge(d decision) gauge {
 	case !g.HasBar:
 		g.Value = "no result"
 	case d.verdict.Name == CriterionStability && d.verdict.Verdict == VerdictOK && d.value < maxSteadyFactor:
-		// No pair of steps stands out, so none is marked.
+		// No pair of steps stands out, so none is marked. The first byte may still have grown, below its limit.
 		g.Value = "steady"
-		g.Source = "all reads"
+		g.Source = "speed of all reads"
 		g.cells = nil
 	case len(d.cells) == 1:
 		g.Source = FormatSize(d.cells[0].size) + ", " + formatThreadCount(d.cells[0].threads)

@@ -43,7 +43,11 @@ func (p *terminalPage) writeSummary(result Result, gauges []gauge) {
 		}
 	}
 
-	p.writeLegend(gauges, "Times are averages, for reads until the first byte.")
+	legend := "Times are averages."
+	if slices.ContainsFunc(result.Steps, func(step StepResult) bool { return step.Op == OpGet }) {
+		legend = "Times are averages, for reads until the first byte."
+	}
+	p.writeLegend(gauges, legend)
 
 	for _, step := range result.Steps {
 		if failures := step.describeFailures(); failures != "" {
