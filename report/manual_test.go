@@ -22,7 +22,7 @@ func TestManualExplainsVerdictsAndHeadings(t *testing.T) {
 		findInFiles(t, `(?:drawHeading|boldSpan)\("([A-Z ]{2,})"`, "*.go"),
 		findInFiles(t, `<h[23]>([\w ]+)</h`, "html/*.html"),
 		findInFiles(t, `drawTitle\(canvas, "(.+?)"`, "../history/*.go"),
-		findInFiles(t, `\tVerdict\w+ += "(.+?)"`, "../s3bench/*.go"),
+		findInFiles(t, `(?:Headline:|headline :?=) "(.+?)"`, "../s3bench/conclusion.go"),
 	)
 	for _, verdict := range findInFiles(t, ` Verdict = "(.+?)"`, "../runner/*.go") {
 		for _, release := range []string{"", "26.9"} {
