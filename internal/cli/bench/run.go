@@ -103,7 +103,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 		workload.DecideBy = &limits
 	}
 
-	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s; the test objects are deleted afterward\n",
+	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s\nthe test objects are deleted afterward\n",
 		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
 
 	// The deadline covers the explanation too. That writes test objects, so it is left out if some could not be deleted.
