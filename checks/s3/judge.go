@@ -4,7 +4,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )

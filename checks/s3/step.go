@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/s3bench/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/internal/x/lazyregexp"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 )
 
 // Config holds the location of a bucket and the credentials for it.

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/internal/cli/bucketflags"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"

@@ -18,7 +18,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/machine"
 	"carbonio-check/platform"

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks/s3"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/bucketflags"
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

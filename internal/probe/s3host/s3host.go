@@ -1,4 +1,4 @@
-// Package s3host names the host that receives the requests for an S3 bucket.
+// Package s3host names the host that receives the requests for an S3 bucket, and finds out whether it needs path style.
 package s3host
 
 import (

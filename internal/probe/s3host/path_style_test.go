@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"carbonio-check/internal/model/s3host"
+	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/platform"
 )
 
