@@ -135,6 +135,11 @@ func TestDialects(t *testing.T) {
 			wantProblems: "",
 			wantText:     "pass s3.operations",
 		},
+		"a bulk deletion with another root element": {
+			options:      fakes3.Options{Intercept: renameInResponses(t, "DeleteResult", "DeleteObjectsOutput")},
+			wantProblems: "",
+			wantText:     "delete several objects at once: ok",
+		},
 		"a finished upload without the bucket's name": {
 			options:      fakes3.Options{Intercept: renameInResponses(t, "Bucket", "Container")},
 			wantProblems: "",

@@ -327,6 +327,11 @@ func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 	var firstErr error
 	results := n.store.client.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{})
 	for result := range results {
+		// The library insists on one name for the root element. The cleanup finds out which objects are gone.
+		if result.Err != nil && result.ObjectName == "" && trace.hasAnswer("Deleted") {
+			continue
+		}
+
 		if result.Err != nil {
 			firstErr = cmp.Or(firstErr, n.store.wrapError("delete several", trace, result.Err))
 
