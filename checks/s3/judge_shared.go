@@ -91,7 +91,8 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 
 	switch {
 	case len(gaps) > 0:
-		return sharedBucketCheck.Unknown(basis, target, "the bucket %s was not checked from %s", target, strings.Join(gaps, ", nor from "))
+		return sharedBucketCheck.Unknown(basis, target, "the bucket %s was not checked from %s", target, strings.Join(gaps, ", nor from ")).
+			CausedBy(bucketCheck.Ref(target))
 	case len(groupsByMarker) == 1:
 		return sharedBucketCheck.Pass(basis, target, "%s %s can read each other's objects", checks.Amount(english.All(len(results))), mailstores)
 	case len(groupsByContent) == 1:
