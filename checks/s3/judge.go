@@ -1,6 +1,8 @@
 package s3
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/mark"
@@ -19,11 +21,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 	for result := range endpointProbe.Results(observations) {
 		endpoint := newEndpointResult(result, buckets)
-		reachability := endpoint.judgeEndpoint()
-		if reachability.Status != checks.Fail {
-			reachability.Marks.SetCaveat(s3host.ExplainStyle(result.Target.Ask))
-		}
-		findings = append(findings, reachability, endpoint.judgeClock())
+		findings = append(findings, endpoint.judgeEndpoint(), endpoint.judgeClock())
 	}
 	for _, bucket := range buckets {
 		findings = append(findings, bucket.judge(scope)...)
@@ -41,7 +39,24 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range benchmarkProbe.Results(observations) {
 		findings = append(findings, judgeBenchmark(scope, result)...)
 	}
+
+	markChosenStyle(buckets, findings)
 	return carbonio.AddCommandCauses(findings), nil
+}
+
+// markChosenStyle adds a caveat if the program has chosen path style, and the server has accepted it. Every finding
+// gets it, because the user may have selected any one check.
+func markChosenStyle(buckets []bucketResult, findings []checks.Finding) {
+	for _, bucket := range buckets {
+		caveat := s3host.ExplainStyle(bucket.Target.Ask)
+		if caveat == "" || !slices.ContainsFunc(bucket.Steps, stepOutcome.provesSignatureAccepted) {
+			continue
+		}
+
+		for i := range findings {
+			findings[i].Marks.SetCaveat(caveat)
+		}
+	}
 }
 
 // markAvoidableProblems marks the problems of the nodes that cannot use a bucket, and need not become mailstores. It

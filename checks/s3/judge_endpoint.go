@@ -122,19 +122,19 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 	finding := endpointCheck.Fail(e, e.Target.Name, "the hostname of the object storage at %s does not resolve%s",
 		e.Target.Name, errortext.LookupSuffix(e.ResolveErr))
 
-	// With flags, path style is chosen if it helps, so the endpoint's own name does not resolve either.
-	bucket := e.Target.Ask
-	endpointHost := hostnameOf(bucket.Endpoint)
-	if !bucket.IsFromFlags && endpointHost != e.hostname() {
-		return finding.WithRemedy(checks.Fixf(
-			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", endpointHost))
-	}
+	endpointHost := hostnameOf(e.Target.Ask.Endpoint)
+	remedy := byOrigin(e.Target.Ask,
+		checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup."),
+		checks.Fixf("Correct --endpoint or add its hostname to DNS, then test the lookup.")).
+		InspectHere("getent ahosts %s", endpointHost)
 
-	return finding.
-		WithRemedy(byOrigin(bucket,
-			checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup."),
-			checks.Fixf("Correct --endpoint or add its hostname to DNS, then test the lookup.")).
-			InspectHere("getent ahosts %s", endpointHost))
+	// The name that failed is the bucket's own. With flags, path style is chosen if it helps, so the endpoint comes first.
+	if endpointHost != e.hostname() {
+		remedy = byOrigin(e.Target.Ask,
+			checks.Fixf("Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", endpointHost),
+			remedy.Then(checks.Fixf("If that hostname resolves, add --path-style.")))
+	}
+	return finding.WithRemedy(remedy)
 }
 
 // hostnameOf returns the hostname in a URL, or "" if the URL is invalid.

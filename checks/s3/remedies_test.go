@@ -1,12 +1,14 @@
 package s3
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/fakes3"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/platform"
 )
@@ -61,5 +63,19 @@ func TestFixRepeatsTheConfiguration(t *testing.T) {
 		invocation.ConfigPaths.Set(&scope.Inputs, test.paths)
 
 		require.Contains(t, fixSlowStorage(scope, test.buckets[0]).String(), "carbonio-check "+test.want)
+	}
+}
+
+// Whichever check the user has selected, the report says that Carbonio needs the style that has worked.
+func TestEveryFindingNamesTheChosenStyle(t *testing.T) {
+	for secretKey, wantsCaveat := range map[string]bool{fakes3.DefaultSecretKey: true, "another": false} {
+		server := startFakeS3(t, fakes3.Options{TLS: true, SecretKey: secretKey})
+		mailstore := newTestMailstore(t, server, "mbox1.example.com", func(b *platform.Bucket) { b.LacksOwnHostname = true })
+
+		findings, _ := judge(mailstore.scope, checks.NewObservations(runProbes(t.Context(), t, mailstore, endpointProbe, bucketProbe)))
+		require.NotEmpty(t, findings)
+		for _, finding := range findings {
+			require.Equal(t, wantsCaveat, strings.Contains(finding.Marks.Caveat(), "Carbonio will need path style"), finding.Check.ID)
+		}
 	}
 }
