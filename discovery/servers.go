@@ -4,7 +4,6 @@ package discovery
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,12 +21,11 @@ func FromServers(ctx context.Context, network checks.Network, servers remote.Ser
 	s := &memberSearch{network: network, servers: servers}
 	s.result.KnownComponents = []platform.Component{servers.Cluster.Component}
 
-	for _, node := range s.resolve(ctx, servers.Hosts) {
+	for _, node := range s.resolve(ctx, servers.List) {
 		// A server that is compared with itself would seem to have a perfect replica.
-		if other := s.find(node); other != nil {
-			return platform.Topology{}, fmt.Errorf("%s and %s are the same server, %s; name it only once", other.Name, node.Name, node.Address)
+		if s.find(node) == nil {
+			s.add(node, platform.DiscoveredOnCommandLine)
 		}
-		s.add(node, platform.DiscoveredOnCommandLine)
 	}
 
 	var err error
@@ -54,17 +52,17 @@ type memberSearch struct {
 	result platform.Discovery
 }
 
-// resolve returns a node for each host, in the spelling of [remote.NormalizeHost]. A name that this machine cannot resolve
-// gives a node without an address.
-func (s *memberSearch) resolve(ctx context.Context, hosts []string) []platform.Node {
+// resolve returns a node for each server, named after its host. A name that this machine cannot resolve gives a node without
+// an address.
+func (s *memberSearch) resolve(ctx context.Context, servers []remote.Server) []platform.Node {
 	ctx, cancel := checks.WithTimeFraction(ctx, lookupTimeFraction)
 	defer cancel()
 
-	nodes := make([]platform.Node, len(hosts))
+	nodes := make([]platform.Node, len(servers))
 	var lookups sync.WaitGroup
-	for i, host := range hosts {
-		nodes[i] = platform.Node{Name: host, Components: []platform.Component{s.servers.Cluster.Component}, Port: s.servers.Port}
-		lookups.Go(func() { nodes[i].Address = s.lookUp(ctx, host) })
+	for i, server := range servers {
+		nodes[i] = platform.Node{Name: server.Host, Components: []platform.Component{s.servers.Cluster.Component}, Port: server.Port}
+		lookups.Go(func() { nodes[i].Address = s.lookUp(ctx, server.Host) })
 	}
 	lookups.Wait()
 	return nodes
@@ -84,17 +82,40 @@ func (s *memberSearch) lookUp(ctx context.Context, host string) netip.Addr {
 	return slices.MinFunc(addresses, netip.Addr.Compare)
 }
 
-// find returns the member that has the candidate's name or address, or nil.
+// find returns the member that has the candidate's host and port, or nil.
 func (s *memberSearch) find(candidate platform.Node) *platform.Node {
-	for i, node := range s.nodes {
-		if node.Name == candidate.Name || node.Address.IsValid() && node.Address == candidate.Address {
-			return &s.nodes[i]
+	for node := range xslices.Pointers(s.nodes) {
+		if isSameHost(*node, candidate) && node.Port == candidate.Port {
+			return node
 		}
 	}
 	return nil
 }
 
+// findOnHost returns the first member on the candidate's host, or nil.
+func (s *memberSearch) findOnHost(candidate platform.Node) *platform.Node {
+	for node := range xslices.Pointers(s.nodes) {
+		if isSameHost(*node, candidate) {
+			return node
+		}
+	}
+	return nil
+}
+
+func isSameHost(a, b platform.Node) bool {
+	return a.Name != "" && remote.HostOf(a.Name) == remote.HostOf(b.Name) || a.Address.IsValid() && a.Address == b.Address
+}
+
+// add appends a member. Members that would have one name are all renamed to HOST:PORT, so a name is final only after the last call.
 func (s *memberSearch) add(node platform.Node, source platform.DiscoverySource) {
+	host := remote.HostOf(node.Name)
+	for other := range xslices.Pointers(s.nodes) {
+		if remote.HostOf(other.Name) == host {
+			other.Name = remote.Server{Host: host, Port: other.Port}.String()
+			node.Name = remote.Server{Host: host, Port: node.Port}.String()
+		}
+	}
+
 	node.ListedIn = []platform.DiscoverySource{source}
 	s.nodes = append(s.nodes, node)
 	s.result.Sources = xslices.AppendMissing(s.result.Sources, source)

@@ -36,13 +36,13 @@ func (s *memberSearch) addKafkaBrokers(ctx context.Context) error {
 	}
 
 	s.result.BrokerIDs = map[string]string{}
-	for i, node := range s.resolve(ctx, xslices.Map(ids, func(id int32) string { return hostByID[id] })) {
+	for i, node := range s.resolve(ctx, xslices.Map(ids, func(id int32) remote.Server { return remote.Server{Host: hostByID[id], Port: s.servers.List[0].Port} })) {
 		// The typed port may be that of a tunnel or a load balancer.
 		node.Port = cmp.Or(int(membership.LivePorts[ids[i]]), node.Port)
-		if s.find(node) == nil && !s.leadsToThisMachine(node) {
+		if s.findOnHost(node) == nil && !s.leadsToThisMachine(node) {
 			s.add(node, platform.DiscoveredInKafka)
 		}
-		if member := s.find(node); member != nil && s.result.BrokerIDs[member.Name] == "" {
+		if member := s.findOnHost(node); member != nil && s.result.BrokerIDs[member.Name] == "" {
 			s.result.BrokerIDs[member.Name] = strconv.Itoa(int(ids[i]))
 		}
 	}

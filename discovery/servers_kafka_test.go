@@ -48,7 +48,11 @@ func TestKafkaFromServers(t *testing.T) {
 			second:  fakekafka.Broker{ID: 2, Host: "svc1.example.com", Port: 9094},
 			wantErr: "several members on one host",
 		},
-		"two names of one server": {typed: "10.0.0.1,svc1.example.com", wantErr: "are the same server"},
+		"two names of one server": {
+			typed:  "10.0.0.1,svc1.example.com",
+			second: fakekafka.Broker{ID: 2, Host: "svc2.example.com", Port: 9092},
+			want:   []string{"1 10.0.0.1:9092 with logins", "2 svc2.example.com:9092"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newFakePlatform(t, "")

@@ -71,7 +71,7 @@ func (s *memberSearch) listPatroniMembers(ctx context.Context) ([]*patroniMember
 	for _, entry := range entries {
 		names = append(names, remote.NormalizeHost(entry.APIHost), remote.NormalizeHost(entry.Host))
 	}
-	hosts := s.resolve(ctx, names)
+	hosts := s.resolve(ctx, xslices.Map(names, func(host string) remote.Server { return remote.Server{Host: host, Port: s.servers.List[0].Port} }))
 
 	var members []*patroniMember
 	for i, entry := range entries {
@@ -92,10 +92,6 @@ func (s *memberSearch) listPatroniMembers(ctx context.Context) ([]*patroniMember
 		}
 	}
 	return members, nil
-}
-
-func isSameHost(a, b platform.Node) bool {
-	return a.Name != "" && a.Name == b.Name || a.Address.IsValid() && a.Address == b.Address
 }
 
 // findPatroniMember returns the member that is listed with the node's host or, failing that, is named after it, or nil.
@@ -185,7 +181,7 @@ func (s *memberSearch) identifyPatronis(ctx context.Context, nodes []platform.No
 func (s *memberSearch) addPatroniMember(member *patroniMember) {
 	node := *cmp.Or(member.typed, &member.api)
 	if member.typed == nil {
-		isFree := func(name string) bool { return s.find(platform.Node{Name: name}) == nil }
+		isFree := func(name string) bool { return s.findOnHost(platform.Node{Name: name}) == nil }
 		node.Name = cmp.Or(xslices.Filter([]string{remote.NormalizeHost(member.Name), node.Name}, isFree)...)
 		if node.Name == "" {
 			return // The check postgres.agreement reports a member that is no node.

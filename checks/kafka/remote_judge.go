@@ -18,7 +18,7 @@ import (
 )
 
 func silenceOf(broker brokerState) remoteview.Silence {
-	silence := remoteview.Silence{Node: broker.Node()}
+	silence := remoteview.Silence{Node: broker.Node(), HasAnswered: len(broker.RequiredSecurity) > 0 || broker.Contact.State == peer.Open}
 	switch {
 	case !broker.hasHost():
 		silence.Problem = "has no usable address"

@@ -28,11 +28,17 @@ type Silence struct {
 	Node string
 	// Problem follows the member's name, such as "refuses connections on port 9092".
 	Problem string
+	// HasAnswered is set if the server has answered, but not with what the probe needs. It is then neither down nor out of reach.
+	HasAnswered bool
 }
 
 // NewSilence returns the silence of a member whose port has given no usable answer.
 func NewSilence(node string, port int, contact peer.Contact) Silence {
-	return Silence{Node: node, Problem: fmt.Sprintf("%s on port %d", contact, port)}
+	return Silence{
+		Node:        node,
+		Problem:     fmt.Sprintf("%s on port %d", contact, port),
+		HasAnswered: contact.State == peer.Open || contact.State == peer.WrongProtocol,
+	}
 }
 
 func (s Silence) String() string { return s.Node + " " + s.Problem }
@@ -45,18 +51,23 @@ func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, sile
 	return finding
 }
 
-// NoAnswer returns the cause to pass to [Unreadable] if no member has answered. There must be at least one silence.
+// NoAnswer returns the cause to pass to [Unreadable] if no member has given a usable answer. There must be at least one
+// silence. A module that recognizes what has answered replaces the fix.
 func NoAnswer(check *checks.Check, basis checks.Basis, of remote.Cluster, silences []Silence) checks.Finding {
-	finding := check.Unknown(basis, GroupTarget, "the state of %s is unknown, because %s", cluster.DisplayName(of.Subject), silences[0])
+	answered := slices.IndexFunc(silences, func(silence Silence) bool { return silence.HasAnswered })
+
+	finding := check.Unknown(basis, GroupTarget, "the state of %s is unknown, because %s", cluster.DisplayName(of.Subject), silences[max(answered, 0)]).
+		Got("%s", strings.Join(xslices.Map(silences, Silence.String), "; ")).
+		Want("a response from %s, which is usually on port %d", of.PortName, of.DefaultPort)
+	if answered >= 0 {
+		return finding.WithRemedy(checks.Fixf("Name the port of %s with --servers HOST:PORT.", of.PortName))
+	}
+
 	if len(silences) > 1 {
 		finding.Message = checks.Textf("%s, and no other server responds", finding.Message)
 	}
-
-	return finding.
-		Got("%s", strings.Join(xslices.Map(silences, Silence.String), "; ")).
-		Want("a response from %s, which is usually on port %d", of.PortName, of.DefaultPort).
-		WithRemedy(checks.Fixf("Check the names and the port, which --servers HOST:PORT can change. If they are right, either " +
-			"the servers are down or this machine cannot reach them; run the check on one of the servers to find out."))
+	return finding.WithRemedy(checks.Fixf("Check the names and the port, which --servers HOST:PORT can change. If they are right, either " +
+		"the servers are down or this machine cannot reach them; run the check on one of the servers to find out."))
 }
 
 // Unreadable returns an unknown finding on the target for each check, all in the one entry of their cause.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -21,9 +21,26 @@ var ErrSharedHost = errors.New("several members on one host are not supported, b
 // Servers is the value of --servers.
 type Servers struct {
 	Cluster Cluster
-	// Hosts holds distinct IP addresses, and names in lower case.
-	Hosts []string
-	Port  int
+	// List has no duplicates.
+	List []Server
+}
+
+// A Server is one item of --servers.
+type Server struct {
+	// Host has the spelling of [NormalizeHost].
+	Host string
+	Port int
+}
+
+// String returns "HOST:PORT", which is also the name of a member that shares its host with another.
+func (s Server) String() string { return net.JoinHostPort(s.Host, strconv.Itoa(s.Port)) }
+
+// HostOf returns a member's name without its port, if it has one.
+func HostOf(name string) string {
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		return host
+	}
+	return name
 }
 
 // ParseServers reads a list of the form "HOST[:PORT],…". A host without a port has the cluster's default port.
@@ -38,33 +55,15 @@ func ParseServers(cluster Cluster, list string) (Servers, error) {
 		if err != nil {
 			return Servers{}, err
 		}
-		if err := servers.add(host, port); err != nil {
-			return Servers{}, err
+		if servers.List = xslices.AppendMissing(servers.List, Server{Host: host, Port: port}); len(servers.List) > MaxServers {
+			return Servers{}, fmt.Errorf("the list names more than %d servers", MaxServers)
 		}
 	}
 
-	if len(servers.Hosts) == 0 {
+	if len(servers.List) == 0 {
 		return Servers{}, fmt.Errorf("the list names no host; example: %s", cluster.Example())
 	}
 	return servers, nil
-}
-
-func (s *Servers) add(host string, port int) error {
-	isListed := slices.Contains(s.Hosts, host)
-	switch {
-	case isListed && port == s.Port:
-		return nil
-	case isListed:
-		return fmt.Errorf("%s has the ports %d and %d; %w", host, s.Port, port, ErrSharedHost)
-	case len(s.Hosts) > 0 && port != s.Port:
-		return fmt.Errorf("%s has port %d and %s has port %d, but all members must use the same port", s.Hosts[0], s.Port, host, port)
-	case len(s.Hosts) == MaxServers:
-		return fmt.Errorf("the list names more than %d hosts", MaxServers)
-	}
-
-	s.Hosts = append(s.Hosts, host)
-	s.Port = port
-	return nil
 }
 
 func parseServer(item string, defaultPort int) (host string, port int, err error) {

@@ -2,8 +2,6 @@ package remote
 
 import (
 	"fmt"
-	"net"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -15,15 +13,16 @@ import (
 
 func TestParseServers(t *testing.T) {
 	for list, want := range map[string]string{
-		"svc1.example.com":                        "[svc1.example.com] 9092",
-		" SVC1.example.com. , svc1.example.com, ": "[svc1.example.com] 9092",
-		"kafka_1:9092,kafka_2":                    "[kafka_1 kafka_2] 9092",
-		"10.0.0.11:19092,[2001:DB8::1]:19092":     "[10.0.0.11 2001:db8::1] 19092",
-		"2001:db8::1,[2001:db8::2]":               "[2001:db8::1 2001:db8::2] 9092",
+		"svc1.example.com":                        "[svc1.example.com:9092]",
+		" SVC1.example.com. , svc1.example.com, ": "[svc1.example.com:9092]",
+		"kafka_1:9092,kafka_2":                    "[kafka_1:9092 kafka_2:9092]",
+		"a,a:9093,b:9094,A:9092":                  "[a:9092 a:9093 b:9094]",
+		"10.0.0.11:19092,[2001:DB8::1]:19092":     "[10.0.0.11:19092 [2001:db8::1]:19092]",
+		"2001:db8::1,[2001:db8::2]":               "[[2001:db8::1]:9092 [2001:db8::2]:9092]",
 	} {
 		servers, err := ParseServers(Kafka, list)
 		require.NoError(t, err, list)
-		assert.Equal(t, want, fmt.Sprint(servers.Hosts, servers.Port), list)
+		assert.Equal(t, want, fmt.Sprint(servers.List), list)
 	}
 }
 
@@ -40,8 +39,6 @@ func TestParseServersNamesTheMistake(t *testing.T) {
 		"$(reboot)":         "not a hostname",
 		"a:":                "1 to 65535",
 		"a:65536":           "1 to 65535",
-		"a:9092,a:9093":     "several members on one host",
-		"a,b:9093":          "the same port",
 		"ldap://a":          "not a URL",
 		"admin:hunter2@a:1": "a login belongs in a configuration",
 		tooMany.String():    "more than 64",
@@ -60,7 +57,12 @@ func FuzzParseServers(f *testing.F) {
 			return
 		}
 
-		items := xslices.Map(servers.Hosts, func(host string) string { return net.JoinHostPort(host, strconv.Itoa(servers.Port)) })
+		for _, server := range servers.List {
+			assert.Equal(t, server.Host, HostOf(server.Host))
+			assert.Equal(t, server.Host, HostOf(server.String()))
+		}
+
+		items := xslices.Map(servers.List, Server.String)
 		again, err := ParseServers(LDAP, strings.Join(items, ","))
 		require.NoError(t, err)
 		assert.Equal(t, servers, again)
