@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -34,8 +35,13 @@ func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 func (v probingNode) skipReason(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
 ) string {
-	if v.IsRemote && check.NeedsNode != "" {
-		return "can be checked only on the node itself"
+	if v.IsRemote {
+		if reason := remote.ExplainAbsence(module.Name, scope.Topology); reason != "" {
+			return reason
+		}
+		if check.NeedsNode != "" {
+			return "can be checked only on the node itself"
+		}
 	}
 	if reason := phaseSkipReason(check, scope, v.Vantage); reason != "" {
 		return reason

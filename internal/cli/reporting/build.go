@@ -26,7 +26,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 
 	header := buildReportHeader(record, configPaths)
 	header.Notes = append(noteLookalikeGroups(record.Scope.Topology.Inventory, judgement.Findings), header.Notes...)
-	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
+	header.NotChecked = append(listAbsentClusters(record, judgement), preinstall.ListOmissions(record.Scope, judgement.Findings)...)
 	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
 	header.Guess = preinstall.FindGuess(record.Scope, judgement.Findings, judgement.Incidents.Open)

@@ -136,7 +136,8 @@ func (l *reminderList) addMarked(findings []checks.Finding) {
 // addNodeChecks adds what a remote run cannot see.
 func (l *reminderList) addNodeChecks(findings []checks.Finding) {
 	for i := range findings {
-		if check := findings[i].Check; check.NeedsNode != "" {
+		check := findings[i].Check
+		if check.NeedsNode != "" && remote.ExplainAbsence(checkid.SubjectOf(check.ID), l.scope.Topology) == "" {
 			l.add(check.ID, mark.Reminder{Name: check.NeedsNode, Reason: remoteview.OnlyOnNode})
 		}
 	}
