@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -163,7 +164,7 @@ func formatPortList(ports []string, maxNames int) string {
 // commonDomainSuffix returns the domain that all names end with, such as ".example.com", or "" if there is none. It
 // tries only the full domain of the first name.
 func commonDomainSuffix(names []string) string {
-	suffix := strings.TrimPrefix(names[0], english.ShortenNodeName(names[0]))
+	suffix := strings.TrimPrefix(names[0], english.ShortenNodeName(remote.HostOf(names[0])))
 	if !xslices.All(names, func(name string) bool { return strings.HasSuffix(name, suffix) }) {
 		return ""
 	}

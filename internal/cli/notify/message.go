@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -130,7 +131,9 @@ func describeNodes(names []string) string {
 }
 
 // isValidNodeName appends a domain to the name, because a short hostname is fine too.
-func isValidNodeName(name string) bool { return platform.IsValidFQDN(name + ".example") }
+func isValidNodeName(name string) bool {
+	return platform.IsValidFQDN(remote.HostOf(name) + ".example")
+}
 
 func joinParagraphs(paragraphs ...string) string { return joinFilled("\n\n", paragraphs) }
 

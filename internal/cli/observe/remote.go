@@ -67,7 +67,24 @@ func (b scopeBuilder) buildForServers(ctx context.Context) (checks.Scope, error)
 	if err != nil {
 		return checks.Scope{}, fmt.Errorf("--servers: %w", err)
 	}
-	return b.remoteScope(topology)
+
+	scope, err := b.remoteScope(topology)
+	scope.Notes = noteAliases(servers, topology)
+	return scope, err
+}
+
+// noteAliases returns a note for each typed server that is no member of its own, because another name reaches the same one.
+func noteAliases(servers remote.Servers, topology platform.Topology) []string {
+	var notes []string
+	for _, server := range servers.List {
+		isServer := func(node platform.Node) bool {
+			return remote.HostOf(node.Name) == server.Host && node.Port == server.Port
+		}
+		if !slices.ContainsFunc(topology.Nodes, isServer) {
+			notes = append(notes, server.String()+" is another name for one of the other servers, which counts once")
+		}
+	}
+	return notes
 }
 
 // mayRunRemotely reports whether the run can query the inventory's clusters if this machine is not one of its nodes.
@@ -123,7 +140,8 @@ func rejectSharedAddress(members []platform.Node) error {
 	nameByAddress := map[netip.Addr]string{}
 	for _, node := range members {
 		if other, isTaken := nameByAddress[node.Address]; isTaken && node.Address.IsValid() {
-			return fmt.Errorf("%s and %s both have the address %s on this machine; %w", other, node.Name, node.Address, remote.ErrSharedHost)
+			return fmt.Errorf("%s and %s both have the address %s on this machine; if they are two members, name them with --servers HOST:PORT,HOST:PORT",
+				other, node.Name, node.Address)
 		}
 		nameByAddress[node.Address] = node.Name
 	}

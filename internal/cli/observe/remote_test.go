@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/machine"
+	"carbonio-check/platform"
 )
 
 // buildScopeOn returns the scope of a run on a machine with the given hostname and no files. Only the names of two
@@ -92,4 +93,14 @@ func TestRemoteRunTakesLoginsOnlyFromANamedFile(t *testing.T) {
 		assert.Equal(t, isNamed, len(scope.Notes) == 0, "a note names the logins that are left out")
 		assert.Contains(t, scope.Settings, "policy.kafka_free")
 	}
+}
+
+func TestTwoNamesOfOneServerCountOnce(t *testing.T) {
+	opts := Options{Servers: []string{"tunnel1.example.com,tunnel2.example.com,tunnel1.example.com:390,tunnel2.example.com:391"}}
+
+	scope, err := buildScopeOn(t, "runner", opts, "ldap")
+
+	require.NoError(t, err)
+	assert.Equal(t, []string{"tunnel1.example.com:389", "tunnel1.example.com:390", "tunnel2.example.com"}, platform.NodeNames(scope.Topology.Nodes))
+	assert.Equal(t, []string{"tunnel2.example.com:389 is another name for one of the other servers, which counts once"}, scope.Notes)
 }

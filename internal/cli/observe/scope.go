@@ -77,7 +77,9 @@ func BuildScope(
 		host = confine.Network(host, scope)
 	}
 
+	notesOnServers := scope.Notes
 	loaded.ApplyTo(&scope)
+	scope.Notes = slices.Concat(scope.Notes, notesOnServers)
 	if remote.IsRun(scope) && !opts.NamesConfig {
 		removeLogins(&scope)
 	}

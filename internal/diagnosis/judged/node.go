@@ -3,6 +3,7 @@ package judged
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/remote"
 )
 
 // NodeNames returns the names of the topology's nodes and of the probing nodes, as a set.
@@ -20,7 +21,12 @@ func NodeNames(scope checks.Scope) map[string]bool {
 // FillNode sets the finding's node from its target, unless the judge has set it.
 // The field stays empty if the target names no known node, as a path does.
 func FillNode(finding *checks.Finding, isNode map[string]bool) {
-	if name := checks.ParseTargetName(finding.Target).Node; finding.Node == "" && isNode[name] {
+	name := checks.ParseTargetName(finding.Target).Node
+	if isNode[finding.Target] && remote.HostOf(finding.Target) != finding.Target {
+		name = finding.Target // The port is part of the name of a member that shares its host.
+	}
+
+	if finding.Node == "" && isNode[name] {
 		finding.Node = name
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/remote"
 )
 
 // A Visibility tells what becomes of a failure in a run. A judge also returns the failures of checks that were not
@@ -41,6 +42,22 @@ func Assess(scope checks.Scope, modules []judged.Output, visibility Visibility) 
 		}
 	}
 	warnOnce(promises, visibility)
+	mentionSharedHosts(scope, modules, promises)
+}
+
+// mentionSharedHosts adds to each promise that stands whether its members share a host, which would fail for all of them.
+func mentionSharedHosts(scope checks.Scope, modules []judged.Output, promises []*checks.Finding) {
+	for _, module := range modules {
+		for _, promise := range promises {
+			main := slices.IndexFunc(module.Clusters, func(c checks.Cluster) bool { return c.Check == promise.Check })
+			if main < 0 || promise.Status != checks.Pass {
+				continue
+			}
+			if sharing := remote.DescribeSharedHosts(scope, module.Clusters[main].Members); sharing != "" {
+				promise.Message = checks.Textf("%s; %s", promise.Message, sharing)
+			}
+		}
+	}
 }
 
 // warnOnce leaves each probing node one warning about an obstacle, if possible that of the obstacle's own cluster, and

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/member"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -114,8 +115,16 @@ func (s Subject) describeTolerance(services, all []checks.Cluster) string {
 			weaker = append(weaker, strings.TrimPrefix(cluster.DisplayName(part.Service), cluster.DisplayName(main.Service)+" "))
 		}
 	}
+
+	var limits []string
 	if len(weaker) > 0 {
-		return fmt.Sprintf("can lose %d, but that may stop %s", spare, List(weaker))
+		limits = append(limits, "that may stop "+List(weaker))
+	}
+	if sharing := remote.DescribeSharedHosts(s.Scope, main.Members); sharing != "" && spare > 0 {
+		limits = append(limits, sharing)
+	}
+	if len(limits) > 0 {
+		return fmt.Sprintf("can lose %d, but %s", spare, strings.Join(limits, ", and "))
 	}
 	return fmt.Sprintf("can lose %d", spare)
 }

@@ -37,10 +37,11 @@ func (s Server) String() string { return net.JoinHostPort(s.Host, strconv.Itoa(s
 
 // HostOf returns a member's name without its port, if it has one.
 func HostOf(name string) string {
-	if host, _, err := net.SplitHostPort(name); err == nil {
-		return host
+	host, port, _ := net.SplitHostPort(name) // After an error, the port is empty.
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return name
 	}
-	return name
+	return host
 }
 
 // ParseServers reads a list of the form "HOST[:PORT],…". A host without a port has the cluster's default port.
@@ -70,6 +71,9 @@ func parseServer(item string, defaultPort int) (host string, port int, err error
 	// These errors do not quote the item, because it may hold a password.
 	if strings.ContainsAny(item, "@=") {
 		return "", 0, errors.New("expected HOST or HOST:PORT; a login belongs in a configuration (-c)")
+	}
+	if strings.HasPrefix(strings.ToLower(item), "ldaps://") {
+		return "", 0, errors.New("LDAPS is not supported; name the port for plain LDAP or StartTLS as HOST or HOST:PORT, usually 389")
 	}
 	if strings.Contains(item, "/") {
 		return "", 0, errors.New("expected HOST or HOST:PORT, not a URL or a path")

@@ -39,6 +39,7 @@ func TestParseServersNamesTheMistake(t *testing.T) {
 		"$(reboot)":         "not a hostname",
 		"a:":                "1 to 65535",
 		"a:65536":           "1 to 65535",
+		"LDAPS://a:636":     "LDAPS is not supported",
 		"ldap://a":          "not a URL",
 		"admin:hunter2@a:1": "a login belongs in a configuration",
 		tooMany.String():    "more than 64",

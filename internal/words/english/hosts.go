@@ -1,6 +1,7 @@
 package english
 
 import (
+	"net"
 	"net/netip"
 	"strings"
 )
@@ -25,8 +26,11 @@ func ShortenNodeNames(nodes []string) map[string]string {
 	return shortNames
 }
 
-// ShortenNodeName returns a host name without its domain, or an IP address unchanged.
+// ShortenNodeName returns a host name without its domain, or an IP address unchanged. A port stays.
 func ShortenNodeName(node string) string {
+	if host, port, err := net.SplitHostPort(node); err == nil {
+		return net.JoinHostPort(ShortenNodeName(host), port)
+	}
 	if _, err := netip.ParseAddr(node); err == nil {
 		return node
 	}
