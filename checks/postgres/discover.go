@@ -45,7 +45,9 @@ type PatroniEntry struct {
 	NamedServer
 	PostgresPort int
 	// APIHost is the host in the member's api_url. Carbonio's playbook sets it to the loopback address.
-	APIHost  string
+	APIHost string
+	// APIPort is the port in the member's api_url, or 0 if that has none.
+	APIPort  int
 	IsLeader bool
 	// LagBytes has its highest value if the lag is unknown.
 	LagBytes int64
@@ -67,6 +69,7 @@ func (m listedMember) toEntry() PatroniEntry {
 	entry := PatroniEntry{
 		NamedServer:  NamedServer{Name: m.Name, Host: m.Host},
 		PostgresPort: m.Port,
+		APIPort:      m.apiPort(),
 		IsLeader:     m.isLeader(),
 		LagBytes:     int64(m.Lag),
 	}

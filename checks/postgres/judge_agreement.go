@@ -78,7 +78,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 	node := member.Node()
 	finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 		Got("%s", member.Contact).
-		Want("a response on port %s", strconv.Itoa(remote.Patroni.Port(c.scope))).
+		Want("a response on port %s", strconv.Itoa(c.apiPortOf(member))).
 		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)).
 		CausedBy(checks.PingRef(node))

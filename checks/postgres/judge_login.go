@@ -146,7 +146,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			node, data.UnverifiedReason).
 			WithRemedy(checks.Fixf(
 				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
-					"logins.postgres_unverified.", node))
+					"logins.postgres_unverified.", remote.HostOf(node)))
 	case refusal.Code == sqlStateTooManyConnections:
 		finding := connectionsCheck.Fail(result, node,
 			"PostgreSQL on %s is refusing logins because it has too many connections", node).

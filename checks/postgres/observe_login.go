@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/platform"
 )
@@ -261,7 +262,7 @@ func allowedTransports(host checks.Host, target checks.Target[loginParams]) []lo
 	}
 
 	roots, _ := peer.TrustedRoots(host)
-	transports = append(transports, overNetwork(&tls.Config{RootCAs: roots, ServerName: target.Node}))
+	transports = append(transports, overNetwork(&tls.Config{RootCAs: roots, ServerName: remote.HostOf(target.Node)}))
 
 	if target.Ask.Unverified {
 		unverifiedTLS := &tls.Config{InsecureSkipVerify: true} // The administrator allows this.

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
 )
@@ -108,7 +110,7 @@ func (d patroniData) numericSetting(key string) (int64, bool) {
 
 // findListedMember looks up the given node in the member list that this Patroni returned. It returns the zero value if
 // the node is not listed. It first searches by node name, because Carbonio's Ansible playbook names each member after
-// its node. It then searches by address.
+// its node. It then searches by address, and on a shared host also by port.
 func (d patroniData) findListedMember(target patroniTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
@@ -120,14 +122,19 @@ func (d patroniData) findListedMember(target patroniTarget) listedMember {
 		name = cmp.Or(target.Ask.Member.Name, name)
 	}
 
-	i := slices.IndexFunc(members, func(m listedMember) bool { return strings.EqualFold(m.Name, name) })
-	if host, _, _ := net.SplitHostPort(target.Address); i < 0 && host != "" {
-		i = slices.IndexFunc(members, func(m listedMember) bool { return m.Host == host })
+	if i := slices.IndexFunc(members, func(m listedMember) bool { return strings.EqualFold(m.Name, name) }); i >= 0 {
+		return members[i]
 	}
-	if i < 0 {
+
+	host, port, _ := net.SplitHostPort(target.Address)
+	found := xslices.Filter(members, func(m listedMember) bool { return host != "" && m.Host == host })
+	if len(found) > 1 || sharesHost(target.Node) {
+		found = xslices.Filter(found, func(m listedMember) bool { return strconv.Itoa(m.apiPort()) == port })
+	}
+	if len(found) == 0 {
 		return listedMember{}
 	}
-	return members[i]
+	return found[0]
 }
 
 // isElecting reports whether the member's own status and the member list in Consul still disagree about the leader.

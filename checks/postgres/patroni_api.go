@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/json"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -166,6 +167,19 @@ type listedMember struct {
 	ReplayLag        lagBytes          `json:"replay_lag,omitempty"`
 	PendingRestart   bool              `json:"pending_restart,omitempty"`
 	ScheduledRestart *scheduledRestart `json:"scheduled_restart,omitempty"`
+}
+
+// apiPort returns the port in the member's api_url, or 0 if that has none.
+func (m listedMember) apiPort() int {
+	api, err := url.Parse(m.APIURL)
+	if err != nil {
+		return 0
+	}
+	port, err := strconv.ParseUint(api.Port(), 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int(port)
 }
 
 func (m listedMember) isLeader() bool { return m.Role == "leader" || m.Role == roleStandbyLeader }

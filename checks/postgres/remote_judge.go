@@ -74,16 +74,16 @@ func (c clusterState) explainSilence() checks.Finding {
 			WithRemedy(checks.Fixf("carbonio-check sends no credentials to the REST API. Name Patroni's own port instead of a proxy. " +
 				"If Patroni requires client certificates, restapi.verify_client: optional limits that to requests that change something."))
 	}
-	if c.hasMemberWith(func(m clusterMember) bool { return m.Contact.State == peer.WrongProtocol }) {
+	if others := c.filterMembers(func(m clusterMember) bool { return m.Contact.State == peer.WrongProtocol }); len(others) > 0 {
 		finding.Message = checks.Textf("port %s does not respond like Patroni's REST API, so the state of PostgreSQL is unknown",
-			strconv.Itoa(remote.Patroni.Port(c.scope)))
+			strconv.Itoa(c.apiPortOf(others[0])))
 		return finding.WithRemedy(checks.Fixf("Use --servers HOST:PORT with the port of restapi.listen in Patroni's configuration."))
 	}
 	return finding
 }
 
 func (c clusterState) silenceOf(member clusterMember) remoteview.Silence {
-	port := remote.Patroni.Port(c.scope)
+	port := c.apiPortOf(member)
 	switch {
 	case member.Target.Address == "":
 		return remoteview.Silence{Node: member.Node(), Problem: remoteview.DoesNotResolve}

@@ -22,6 +22,9 @@ func discoveredMember(scope checks.Scope, node string) *platform.PatroniMember {
 	return new(scope.Topology.Discovery.PatroniMembers[node])
 }
 
+// sharesHost reports whether other members run on a node's host. Such a node is named HOST:PORT.
+func sharesHost(node string) bool { return remote.HostOf(node) != node }
+
 // postgresAddress returns the address of the PostgreSQL next to a Patroni, or "" if it is unknown.
 func postgresAddress(target patroniTarget) string {
 	port := postgresPort

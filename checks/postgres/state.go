@@ -172,6 +172,11 @@ func (c clusterState) hasMemberWith(matches func(clusterMember) bool) bool {
 	return slices.ContainsFunc(c.Members, matches)
 }
 
+// apiPortOf returns the port on which a member's REST API was queried.
+func (c clusterState) apiPortOf(member clusterMember) int {
+	return remote.Patroni.PortOn(c.scope.Node(member.Node()))
+}
+
 // membersThatListedCluster returns the members that returned their list of the cluster.
 func (c clusterState) membersThatListedCluster() []clusterMember {
 	return c.filterMembers(func(m clusterMember) bool { return m.Cluster != nil })

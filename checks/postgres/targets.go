@@ -85,7 +85,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 
 	var targets []checks.Target[loginParams]
 	for _, node := range scope.Topology.NodesWith(platform.ComponentDatabase) {
-		isThisNode := func(name string) bool { return strings.EqualFold(name, node.Name) }
+		isThisNode := func(name string) bool { return strings.EqualFold(name, remote.HostOf(node.Name)) }
 		params := loginParams{
 			Login:       login,
 			Unverified:  slices.ContainsFunc(unverifiedLoginNodesSetting.Value(scope), isThisNode),
