@@ -29,6 +29,8 @@ type Certificate struct {
 	Names []string `json:"names,omitempty"`
 	// Common is the subject's common name. libldap still accepts it if the certificate has no other name.
 	Common string `json:"common,omitempty"`
+	// Starting is the subject of a CA in the chain that becomes valid after the certificate itself.
+	Starting string `json:"starting,omitempty"`
 	// Ending is the subject of a CA in the chain that expires before the certificate itself.
 	Ending string `json:"ending,omitempty"`
 	// Untrusted is the reason, other than its validity dates, why the certificate is not trusted.
@@ -74,12 +76,15 @@ func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.Cert
 		path, err = findTrustPathIgnoringDates(chain, roots)
 	}
 	if err != nil {
-		certificate.From, certificate.Until = chainValidityPeriod(chain)
 		certificate.Untrusted = err.Error()
-		return certificate
+		path = chain
 	}
 
 	certificate.From, certificate.Until = chainValidityPeriod(path)
+	lastToStart := slices.IndexFunc(path, func(c *x509.Certificate) bool { return c.NotBefore.Equal(certificate.From) })
+	if lastToStart > 0 {
+		certificate.Starting = path[lastToStart].Subject.String()
+	}
 	firstToExpire := slices.IndexFunc(path, func(c *x509.Certificate) bool { return c.NotAfter.Equal(certificate.Until) })
 	if firstToExpire > 0 {
 		certificate.Ending = path[firstToExpire].Subject.String()
@@ -216,20 +221,29 @@ func (c Certificate) Fault(at time.Time) CertificateFault {
 }
 
 // DescribeFault returns the fault as the end of a sentence, such as "expired on 2026-03-01", or "" if there is none.
+// If the date is that of a CA in the chain, it names that CA.
 func (c Certificate) DescribeFault(at time.Time, name string) string {
 	switch c.Fault(at) {
 	case NoCertificate:
 		return "is missing because the server did not send one"
 	case Expired:
-		return "expired on " + c.Until.UTC().Format(time.DateOnly)
+		return attributeToCA(c.Ending) + "expired on " + c.Until.UTC().Format(time.DateOnly)
 	case NotYetValid:
-		return "is not valid before " + c.FormatValidFrom(at)
+		return attributeToCA(c.Starting) + "is not valid before " + c.FormatValidFrom(at)
 	case UntrustedCA:
 		return "is not trusted (" + errortext.Detail(strings.TrimPrefix(c.Untrusted, "x509: ")) + ")"
 	case NameMismatch:
 		return "is not valid for " + name
 	}
 	return ""
+}
+
+// attributeToCA returns the words that make a CA the subject of the fault that follows, or "" if no CA is given.
+func attributeToCA(subject string) string {
+	if subject == "" {
+		return ""
+	}
+	return "has a CA in its chain (" + subject + ") that "
 }
 
 // FormatValidFrom returns the date from which the certificate is valid, with the time if that is less than a day away.

@@ -113,7 +113,8 @@ func TestCertificates(t *testing.T) {
 	examined = peer.ExamineCertificate([]*x509.Certificate{orphan}, "svc1.example.com", pool)
 
 	assert.Empty(t, examined.Fault(day(155)))
-	assert.Equal(t, "expired on 2026-06-10", examined.DescribeFault(day(170), "svc1.example.com"))
+	assert.Equal(t, "has a CA in its chain ("+expiringCA.Subject.String()+") that expired on 2026-06-10",
+		examined.DescribeFault(day(170), "svc1.example.com"))
 
 	// A chain expires when the first of its certificates does.
 	intermediate, intermediateKey := issueCertificate(t, 120, 150, ca, caKey, func(c *x509.Certificate) {
@@ -125,6 +126,14 @@ func TestCertificates(t *testing.T) {
 	assert.Empty(t, examined.Fault(day(130)))
 	assert.Equal(t, peer.Expired, examined.Fault(day(160)))
 	assert.Equal(t, peer.NotYetValid, examined.Fault(day(110)))
+
+	// The dates are the CA's whether or not the chain is trusted.
+	for _, trusted := range []*x509.CertPool{roots, x509.NewCertPool()} {
+		examined = peer.ExamineCertificate([]*x509.Certificate{below, intermediate}, "svc1.example.com", trusted)
+		blame := "has a CA in its chain (" + intermediate.Subject.String() + ") that "
+		assert.Equal(t, blame+"is not valid before 2026-05-01", examined.DescribeFault(day(110), ""))
+		assert.Equal(t, blame+"expired on 2026-05-31", examined.DescribeFault(day(160), ""))
+	}
 
 	withoutSANs, _ := issueCertificate(t, 100, 200, ca, caKey, func(c *x509.Certificate) {
 		c.DNSNames, c.IPAddresses = nil, nil
