@@ -171,7 +171,7 @@ var hostnamesCheck = &checks.Check{
 
 var remainingValidityMetric = &checks.Metric{
 	Name: "certificate_remaining_seconds",
-	Doc:  "The time until the certificate expires. It is negative after expiry.",
+	Doc:  "The time until the certificate or a CA in its chain expires. It is negative after expiry.",
 }
 
 var expiryCheck = &checks.Check{

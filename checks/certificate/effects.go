@@ -27,8 +27,12 @@ func (c leafCertificate) isHomeMade() bool { return c.Issuer == c.Subject || isC
 // withEffectsOfExpiry returns the finding on a file's validity, with its effects outside the validity period.
 func (n nodeCertificates) withEffectsOfExpiry(finding checks.Finding, file certFilesResult) checks.Finding {
 	switch data, _ := file.Data(); {
+	case file.At.After(data.Leaf.Until) && data.Leaf.outlivesChain():
+		return n.withEffectsOfFile(finding, file, flawExpired, "has an expired CA in its chain")
 	case file.At.After(data.Leaf.Until):
 		return n.withEffectsOfFile(finding, file, flawExpired, "has expired")
+	case file.At.Before(data.Leaf.From) && data.Leaf.Starting != "":
+		return n.withEffectsOfFile(finding, file, flawDistrusted, "has a CA in its chain that is not valid yet")
 	case file.At.Before(data.Leaf.From):
 		return n.withEffectsOfFile(finding, file, flawDistrusted, "is not valid yet") // This node's clock may be behind.
 	}
@@ -97,6 +101,9 @@ func (n nodeCertificates) withEffectsOfStalePort(finding checks.Finding, port st
 
 	use := port.Target.Ask.Use
 	if port.At.After(port.presented.Until) && n.isWhatUsersGet(port.presented, use) {
+		if port.presented.outlivesChain() {
+			return withRejection(finding, use, flawExpired, "clients get a certificate with an expired CA in its chain", service)
+		}
 		return withRejection(finding, use, flawExpired, "clients get an expired certificate", service)
 	}
 	return withRejection(finding, use, flawDistrusted, "clients get a certificate that "+port.describeFault(), service)

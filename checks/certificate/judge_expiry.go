@@ -1,7 +1,6 @@
 package certificate
 
 import (
-	"cmp"
 	"time"
 
 	"carbonio-check/checks"
@@ -19,25 +18,46 @@ type observedCertificate struct {
 	observedAt time.Time
 }
 
-// String returns the words that name the certificate in a message about its expiry.
-// If a CA in the chain has expired, they name that CA.
-func (c observedCertificate) String() string {
-	if c.use == purposeCarbonioCA {
-		return "Carbonio's internal CA in " + c.target
+// A dateOwner names the certificate to which a date belongs, which may be a CA in the chain.
+type dateOwner struct{ inMessage, inHeadline string }
+
+// startOwner returns the owner of the date at which the validity period begins.
+func (c observedCertificate) startOwner() dateOwner {
+	if c.Starting != "" {
+		return c.caInChain(c.Starting)
 	}
-	if c.Ending != "" && c.observedAt.After(c.Until) {
-		return "the CA " + c.Ending + " in the chain of " + c.target
-	}
-	return describeCertificate(c.target).String()
+	return c.itself()
 }
 
-// withHeadline returns the finding with a headline that says what is wrong with the certificate's validity period.
-func (c observedCertificate) withHeadline(finding checks.Finding, problem string) checks.Finding {
-	name := "certificate"
-	if c.use == purposeCarbonioCA {
-		name = "Carbonio's CA"
+// endOwner returns the owner of the date at which the validity period ends.
+func (c observedCertificate) endOwner() dateOwner {
+	if c.outlivesChain() {
+		return c.caInChain(c.Ending)
 	}
-	return headline.Mark(finding, name+" "+problem, name+" is valid and current")
+	return c.itself()
+}
+
+func (c observedCertificate) itself() dateOwner {
+	if c.use == purposeCarbonioCA {
+		return dateOwner{"Carbonio's internal CA in " + c.target, "Carbonio's CA"}
+	}
+	return dateOwner{describeCertificate(c.target).String(), "certificate"}
+}
+
+// caInChain returns the names of the CA with that subject. The observations of older releases lack the subject.
+func (c observedCertificate) caInChain(subject string) dateOwner {
+	ca := "a CA"
+	if subject != "" {
+		ca = "the CA " + subject
+	}
+	return dateOwner{ca + " in the chain of " + c.target, "certificate chain"}
+}
+
+func (o dateOwner) String() string { return o.inMessage }
+
+// withHeadline returns the finding with a headline that says what is wrong with the validity period.
+func (o dateOwner) withHeadline(finding checks.Finding, problem string) checks.Finding {
+	return headline.Mark(finding, o.inHeadline+" "+problem, o.inHeadline+" is valid and current")
 }
 
 // judgeFileExpiry judges the validity period of the certificate in a file.
@@ -72,7 +92,7 @@ func ldapCertificateRef(node string) checks.FindingRef {
 func judgeExpiry(node nodeCertificates, basis checks.Basis, cert observedCertificate) checks.Finding {
 	remaining := cert.Until.Sub(cert.observedAt).Truncate(time.Second)
 	finding := judgeValidityPeriod(node, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
-	return summary.With(finding, expiry{target: cert.target, date: cert.Until, remaining: remaining})
+	return summary.With(finding, expiry{target: cert.target, date: cert.Until, remaining: remaining, isOfChain: cert.outlivesChain()})
 }
 
 // judgeValidityPeriod judges whether the certificate is valid now and does not expire soon. The warning and failure
@@ -81,6 +101,7 @@ func judgeExpiry(node nodeCertificates, basis checks.Basis, cert observedCertifi
 func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observedCertificate) checks.Finding {
 	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
 	date := formatDate(cert.Until)
+	owner := cert.endOwner()
 
 	timeLeft := checks.CountOf(daysLeft, "day")
 	if daysLeft == 0 {
@@ -90,28 +111,31 @@ func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observe
 	var finding checks.Finding
 	switch {
 	case cert.observedAt.After(cert.Until):
-		finding = expiryCheck.Fail(basis, cert.target, "%s expired on %s", cert, date)
-		finding = cert.withHeadline(finding, "has expired")
+		finding = expiryCheck.Fail(basis, cert.target, "%s expired on %s", owner, date)
+		finding = owner.withHeadline(finding, "has expired")
 	case cert.observedAt.Before(cert.From):
 		validFrom := checks.Amount(cert.FormatValidFrom(cert.observedAt))
-		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
-		finding = cert.withHeadline(finding, "is not valid yet")
+		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert.startOwner(), validFrom)
+		finding = cert.startOwner().withHeadline(finding, "is not valid yet")
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
 			WithRemedy(checks.Fixf("Check the system clock. If it is correct, wait until the certificate becomes valid.").
 				InspectHere("date -u"))
 	case daysLeft < min(expiryFailDaysSetting.Value(node.scope), cert.LifetimeDays/8):
-		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
-		finding = cert.withHeadline(finding, "expires in "+string(timeLeft))
+		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", owner, timeLeft, date)
+		finding = owner.withHeadline(finding, "expires in "+string(timeLeft))
 	case daysLeft < warningDays(node.scope, cert.LifetimeDays):
-		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
-		finding = cert.withHeadline(finding, "expires in "+string(timeLeft))
+		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %s, on %s", owner, timeLeft, date)
+		finding = owner.withHeadline(finding, "expires in "+string(timeLeft))
+	case cert.outlivesChain():
+		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s, but its chain only until %s",
+			cert.itself(), formatDate(cert.NotAfter), date)
 	default:
-		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)
+		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", owner, date)
 	}
 
-	if caExpiresFirst := cert.Until.Before(cert.NotAfter); caExpiresFirst {
-		finding = finding.WithEvidence("expires first", "%s", cmp.Or(cert.Ending, "a CA in its chain"))
+	if cert.outlivesChain() {
+		finding = finding.WithEvidence("certificate", "valid until %s", formatDate(cert.NotAfter))
 		if isCarbonioCA(cert.Issuer) {
 			finding = finding.CausedBy(expiryCheck.Ref(carbonioCAPath))
 		}
@@ -119,6 +143,10 @@ func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observe
 
 	finding = finding.WithEvidence("issuer", "%s", cert.Issuer)
 	finding.Marks.SetCertificate(cert.Fingerprint)
+
+	if remedy, found := cert.chainRemedy(node); found {
+		return finding.WithRemedy(remedy)
+	}
 
 	lineage, isFromCertbot := node.findLineage(cert.leafCertificate)
 	if !isFromCertbot || cert.use == purposeToBeDeployed {

@@ -71,6 +71,9 @@ func (c leafCertificate) isValidAt(at time.Time) bool {
 	return !at.Before(c.From) && !at.After(c.Until)
 }
 
+// outlivesChain reports whether a CA in the chain expires before the certificate, so that Until is that CA's date.
+func (c leafCertificate) outlivesChain() bool { return c.Until.Before(c.NotAfter) }
+
 // describeLeaf verifies the first certificate of the chain against the host name and the roots, and describes it.
 func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPool) *leafCertificate {
 	cert := chain[0]
@@ -90,6 +93,7 @@ func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPo
 	// An untrusted certificate has no path to a root, so only its own validity period counts.
 	if leaf.Untrusted != "" {
 		leaf.From, leaf.Until = cert.NotBefore, cert.NotAfter
+		leaf.Starting, leaf.Ending = "", ""
 	}
 	return leaf
 }

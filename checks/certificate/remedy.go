@@ -172,23 +172,51 @@ var zmcertmgrServiceNames = map[certPurpose]string{
 	purposeMailbox: "mailboxd",
 }
 
+var deployDomainCertificatesCommand = safecmd.Chain(
+	fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
+	fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts"),
+	programs.Nginx.Reload,
+)
+
+// chainRemedy returns the remedy for a CA that expires before the certificate, and whether that CA is all that needs
+// renewal. A certificate that is due as well gets a new chain with its own renewal.
+func (c observedCertificate) chainRemedy(node nodeCertificates) (checks.Remedy, bool) {
+	lineage, isFromCertbot := node.findLineage(c.leafCertificate)
+	warnFrom := c.NotAfter.AddDate(0, 0, -warningDays(node.scope, c.LifetimeDays))
+	if !c.outlivesChain() || c.observedAt.After(warnFrom) || isFromCertbot && lineage.isDue() {
+		return nil, false
+	}
+
+	if isCarbonioCA(c.Issuer) && c.use != purposeToBeDeployed {
+		// If Carbonio has another CA by now, only a new certificate can have that one in its chain.
+		ca, found := node.findFile(func(file deployedFile) bool { return file.Leaf.NotAfter.Equal(c.Until) }, purposeCarbonioCA)
+		if !found {
+			return nil, false
+		}
+		return renewCarbonioCARemedy(node.scope, ca.Leaf.Common), true
+	}
+
+	remedy := checks.Fixf("Get the current chain from the CA that issued the certificate.")
+	switch {
+	case zmcertmgrServiceNames[c.use] != "":
+		return remedy.Then(checks.Fixf("The present certificate and its key are in %s.", commercialDir), node.deployRemedy()), true
+	case c.use == purposeMailDomain && !isFromCertbot:
+		return remedy.Then(checks.Fixf("Upload it with the present certificate in the Admin Panel, then deploy it to the proxy and reload nginx.").
+			RunHere("%s", deployDomainCertificatesCommand)), true
+	}
+	return remedy, true
+}
+
 // renewalRemedy returns the remedy that renews a certificate that is not certbot's.
 func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy {
 	switch c.use {
 	case purposeToBeDeployed:
-		if c.Ending != "" && c.observedAt.Before(c.NotAfter) {
-			return checks.Fixf("Get the current chain from the CA that issued the certificate.")
-		}
 		return requestCertificateRemedy(c.Names...)
 	case purposeCarbonioCA:
 		return renewCarbonioCARemedy(node.scope, c.Common)
 	case purposeMailDomain:
 		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then deploy it to the proxy and reload nginx.").
-			RunHere("%s", safecmd.Chain(
-				fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
-				fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts"),
-				programs.Nginx.Reload,
-			))
+			RunHere("%s", deployDomainCertificatesCommand)
 	case purposeMailbox:
 		isRenewal := func(file deployedFile) bool {
 			return file.isAcceptable() && file.Leaf.NotAfter.After(c.NotAfter) && file.Leaf.From.After(c.From)
