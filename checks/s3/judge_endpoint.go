@@ -86,11 +86,11 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return headline.Mark(finding, "S3 traffic is not encrypted", "S3 traffic is now encrypted")
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
-			"the object storage at %s responds over TLS; its certificate is valid until %s", target, e.earliestExpiryDate())
+			"the object storage at %s responds over TLS; its %s", target, e.describeValidity())
 	}
 	return endpointCheck.Pass(e, target,
-		"%s addresses of the object storage at %s respond over TLS; the certificate is valid until %s",
-		checks.Amount(english.All(len(e.Addresses))), target, e.earliestExpiryDate())
+		"%s addresses of the object storage at %s respond over TLS; the %s",
+		checks.Amount(english.All(len(e.Addresses))), target, e.describeValidity())
 }
 
 // judgeMissingAPI returns the failure of an endpoint that responds, but does not serve the bucket's S3 requests.
@@ -210,15 +210,21 @@ func (e endpointResult) failsOnlyAnonymousRequests() bool {
 	})
 }
 
-// earliestExpiryDate returns the date on which the first of the endpoint's certificates expires.
-func (e endpointResult) earliestExpiryDate() checks.Amount {
-	var earliest time.Time
+// describeValidity returns a text such as "certificate is valid until 2027-04-01", for the first of the endpoint's
+// certificates to expire.
+func (e endpointResult) describeValidity() checks.Text {
+	var first peer.Certificate
 	for _, address := range e.Addresses {
-		if cert := address.Certificate; cert != nil && (earliest.IsZero() || cert.Until.Before(earliest)) {
-			earliest = cert.Until
+		if cert := address.Certificate; cert != nil && (first.Until.IsZero() || cert.Until.Before(first.Until)) {
+			first = *cert
 		}
 	}
-	return checks.Amount(earliest.UTC().Format(time.DateOnly))
+
+	date := checks.Amount(first.Until.UTC().Format(time.DateOnly))
+	if first.Ending != "" {
+		return checks.Textf("certificate's chain is valid until %s", date)
+	}
+	return checks.Textf("certificate is valid until %s", date)
 }
 
 // addressProblem returns why an IP address cannot be used, and the remedy.
@@ -270,6 +276,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		return "", nil
 	case peer.Expired:
 		remedy = checks.Fixf("Renew the object storage's certificate.")
+		if cert.Ending != "" {
+			remedy = checks.Fixf("Replace the expired CA certificate with its successor, on the object storage or in this node's trusted CAs.")
+		}
 	case peer.NotYetValid:
 		remedy = checks.Fixf("Compare this node's clock with the object storage's clock.").InspectHere("date -u")
 
