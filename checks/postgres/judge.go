@@ -150,7 +150,7 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	}
 
 	if c.lacksMemberList() {
-		return c.limitToTypedServers(findings), nil
+		return c.limitToTypedServers(findings)
 	}
 	if !knowsAllDatabaseNodes(c.scope) {
 		return c.limitToKnownMembers(findings), nil

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -98,14 +99,22 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	if len(possibleLeaders) == len(c.Members) {
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
+	isCutOff := c.isCutOffWithoutDCS(possibleLeaders)
 	// If not all database nodes are known, the leader may be one that was not probed.
-	if !xslices.All(possibleLeaders, c.hasLeftCluster) || !knowsAllDatabaseNodes(c.scope) || c.lacksMemberList() {
+	mayHaveOtherMembers := !knowsAllDatabaseNodes(c.scope) || c.lacksMemberList() && !c.followsDemotedLeader()
+	if mayHaveOtherMembers || !xslices.All(possibleLeaders, c.hasLeftCluster) && !isCutOff {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
 
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "the PostgreSQL cluster has no leader%s", c.missingStatusSuffix())
+	switch {
+	case isCutOff:
+		finding.Message = checks.Textf("PostgreSQL has no reachable leader, so no reachable node accepts writes%s", c.missingStatusSuffix())
+	case c.hasMemberWith(c.hasLostDCS):
+		finding.Message = checks.Textf("the PostgreSQL cluster has no leader, so no node accepts writes%s", c.missingStatusSuffix())
+	}
 	finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
 	switch {
 	case len(c.membersReportingPause()) > 0:
@@ -135,9 +144,20 @@ func (c clusterState) hasLockMovedMeanwhile() bool {
 // hasLeftCluster reports whether a member responds on neither port, and its session in Consul has expired. It then has no
 // leader lock, without which HAProxy sends it no client. Failsafe mode needs no lock.
 func (c clusterState) hasLeftCluster(member clusterMember) bool {
-	isSilent := member.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, member.PostgresContact.State)
 	isLockFree := xslices.All(c.membersThatListedCluster(), func(reporter clusterMember) bool { return reporter.Cluster.lockHolder() == "" })
-	return isSilent && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
+	return member.isUnreachable() && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
+}
+
+// isCutOffWithoutDCS reports whether a node of the platform reaches none of the possible leaders, while every other member has been
+// without the DCS for longer than a lock lasts. That is how the loss of most service nodes looks. If only this node is cut off,
+// the view of any other node refutes the outage. The path from a remote machine says nothing about the cluster.
+func (c clusterState) isCutOffWithoutDCS(possibleLeaders []clusterMember) bool {
+	hasOutlastedLock := func(member clusterMember) bool {
+		sinceContact, _ := member.timeSinceDCSContact()
+		return sinceContact > c.lockTTL()
+	}
+	return len(possibleLeaders) > 0 && xslices.All(possibleLeaders, clusterMember.isUnreachable) &&
+		xslices.All(c.filterMembers(clusterMember.hasStatus), hasOutlastedLock) && !c.isFailsafeActive() && !remote.IsRun(c.scope)
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold

@@ -66,8 +66,9 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 			WithRemedy(c.resumeFailoverRemedy())
 	}
 
-	if !c.hasMemberWith(clusterMember.hasResponded) {
-		return c.Unknown(failoverPausedCheck, "no Patroni member reported whether automatic failover is paused")
+	// The pause is stored in the DCS, without which there is no failover either.
+	if !c.hasMemberWith(func(m clusterMember) bool { return m.hasResponded() && !c.hasLostDCS(m) }) {
+		return c.addLostDCSCauses(c.Unknown(failoverPausedCheck, "no Patroni member reported whether automatic failover is paused"))
 	}
 	return failoverPausedCheck.Pass(c.provenance, clusterTarget,
 		"automatic PostgreSQL failover is enabled%s", c.missingStatusSuffix())
@@ -89,6 +90,11 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 	restarts, restartRemedy := describePendingRestarts(members)
 	switchover, switchoverRemedy := c.describeScheduledSwitchover(members)
 	pending := slices.Concat(restarts, switchover)
+	if len(pending) == 0 && len(c.membersThatListedCluster()) == 0 {
+		// Only the member list shows a switchover.
+		return c.addLostDCSCauses(c.Unknown(pendingRestartCheck, "no Patroni member reported whether a switchover is scheduled")).
+			CausedBy(memberListAgreementCheck.Ref(clusterTarget), checks.MeshLeaderRef("mesh"))
+	}
 	if len(pending) == 0 {
 		return pendingRestartCheck.Pass(c.provenance, clusterTarget,
 			"no PostgreSQL restart or switchover is pending%s", c.missingStatusSuffix())

@@ -236,6 +236,9 @@ func (c clusterState) judgeFailureTolerance(
 	if !c.hasMemberWith(clusterMember.hasStatus) {
 		return c.Unknown(failureToleranceCheck, "no Patroni member reported its status")
 	}
+	if c.mayHaveStoppedWithoutDCS() {
+		return c.reportNoWritableServer()
+	}
 	leaders := c.groupByLeadership()
 	if len(leaders.Yes) != 1 || c.isSplit {
 		return c.Unknown(failureToleranceCheck, "redundancy is unknown because %s", c.describeLeaderProblem()).

@@ -315,7 +315,7 @@ func (c httpClient) fetchStatus(ctx context.Context) (*memberStatus, time.Time, 
 	}
 
 	isOversized := len(status.Replication) > maxResponseListLength || status.Tags.isOversized() ||
-		max(len(status.State), len(status.Role)) > maxResponseStringBytes
+		max(len(status.State), len(status.Role), len(status.ReplicationState)) > maxResponseStringBytes
 	if status.State == "" || status.Role == "" || isOversized {
 		return nil, time.Time{}, errors.New("/patroni: the response is not from Patroni")
 	}

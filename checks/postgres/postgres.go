@@ -318,6 +318,11 @@ var leaderCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,
+	Limits: []string{
+		"Without its DCS, Patroni lists no members. With --servers, a missing leader is then an outage only if you have named " +
+			"the former leader, and every other server that you have named still streams from it or is stopped.",
+		"A node that has lost both Consul and the leader reports an outage, although a leader may serve the nodes beyond its reach.",
+	},
 }
 
 var replayLagMetric = &checks.Metric{

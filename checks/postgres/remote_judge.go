@@ -158,11 +158,15 @@ func (c clusterState) judgeListedLag(replica clusterMember, lag lagReading) chec
 	return replicasCheck.Pass(replica, node, "Patroni lists %s as a %s replica with a lag of %s", node, c.entryOf(replica).State, distance)
 }
 
-// limitToTypedServers returns the findings for a cluster whose member list could not be read.
-func (c clusterState) limitToTypedServers(findings []checks.Finding) []checks.Finding {
+// limitToTypedServers returns the findings for a cluster whose member list could not be read. If the lost DCS explains that, it
+// also returns the typed servers as a cluster, for the table of members.
+func (c clusterState) limitToTypedServers(findings []checks.Finding) ([]checks.Finding, []checks.Cluster) {
 	findings = slices.DeleteFunc(findings, func(f checks.Finding) bool { return f.Check == replicasCheck && f.Status == checks.Skip })
 	cause := memberListAgreementCheck.Unknown(c.provenance, remoteview.GroupTarget, "no server returned Patroni's member list").
 		WithRemedy(c.lostDCSRemedy(c.Members[0].Node()))
+	if c.mayHaveStoppedWithoutDCS() {
+		findings = append(findings, c.reportNoWritableServer())
+	}
 
 	for _, check := range []*checks.Check{replicasCheck, failureToleranceCheck} {
 		if !slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Check == check && f.Target == clusterTarget }) {
@@ -171,9 +175,28 @@ func (c clusterState) limitToTypedServers(findings []checks.Finding) []checks.Fi
 	}
 
 	if !c.hasMemberWith(c.hasLostDCS) || !c.scope.IsSelected(leaderLockCheck.ID) {
-		return remoteview.GroupUnknown(c.scope, cause, findings)
+		return remoteview.GroupUnknown(c.scope, cause, findings), nil
 	}
-	return findings
+	return findings, c.toToleranceClusters(cluster.PollResult[clusterMember]{Unseen: c.Members})
+}
+
+// mayHaveStoppedWithoutDCS reports whether a remote run reports a lost DCS and has found no leader, but cannot rule one out.
+func (c clusterState) mayHaveStoppedWithoutDCS() bool {
+	return remote.IsRun(c.scope) && c.scope.IsSelected(leaderLockCheck.ID) && c.hasMemberWith(c.hasLostDCS) && !c.isFailsafeActive() &&
+		len(c.groupByLeadership().Yes) == 0 && c.judgeLeader().Status == checks.Unknown
+}
+
+// reportNoWritableServer returns the finding of postgres.tolerance that states the observed effect of a lost DCS.
+func (c clusterState) reportNoWritableServer() checks.Finding {
+	unseen := "name all members in --servers to see whether another one does"
+	if possibleLeaders := c.groupByLeadership().Unseen; len(possibleLeaders) > 0 {
+		unseen = "it is unknown whether " + formatNodes(possibleLeaders) + " can"
+	}
+
+	finding := failureToleranceCheck.Fail(c.provenance, clusterTarget, "no leader was found, and no server was seen to accept writes; %s", unseen).
+		Got("%s", c.describeRoles()).
+		Want("one leader")
+	return c.addLostDCSCauses(finding)
 }
 
 // groupLostDCS returns the findings with one entry for all members that cannot reach the DCS. On a node, the checks of
@@ -238,6 +261,8 @@ func (c clusterState) addRemoteLimits(findings []checks.Finding, observations ch
 		switch {
 		case finding.Status == checks.Unknown:
 			*finding = c.addLostDCSCauses(*finding)
+		case c.lacksMemberList():
+			*finding = remoteview.NotChecked(*finding, "other members", "no member list")
 		case finding.Check == failureToleranceCheck:
 			*finding = remoteview.NotChecked(*finding, c.dcsKind()+" quorum", remoteview.OnlyOnNode)
 		case hasUntypedMember && (finding.Check == memberListAgreementCheck || finding.Check == replicasCheck):

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
 )
 
 // firstPatroniListingStreaming is the first version that lists a connected replica as "streaming" instead of "running"
@@ -100,6 +101,19 @@ func (c clusterState) entryOf(member clusterMember) listedMember {
 func (c clusterState) lacksMemberList() bool {
 	discovery := c.scope.Topology.Discovery
 	return discovery != nil && len(discovery.PatroniMembers) == 0 && remote.HasTypedServers(c.scope)
+}
+
+// followsDemotedLeader reports whether the replication shows that there is no leader, although the member list is unknown. A leader
+// that loses the DCS restarts as a replica, and the others go on streaming from it. They would leave it for a new leader. So each
+// running member must stream from another one, or else have followers and receive no WAL itself.
+func (c clusterState) followsDemotedLeader() bool {
+	isDemoted := func(m clusterMember) bool {
+		status := m.latestStatus()
+		return c.hasLostDCS(m) && len(status.Replication) > 0 && status.ReplicationState != stateStreaming && c.replicationState(m) == ""
+	}
+	isAccountedFor := func(m clusterMember) bool { return isDemoted(m) || c.replicationState(m) != "" || m.isPostgresDown() }
+
+	return c.hasMemberWith(isDemoted) && xslices.All(c.Members, isAccountedFor) && !c.isFailsafeActive()
 }
 
 // listedReplicationState returns "streaming" if the replica's sender is out of reach, and the member list shows no lost

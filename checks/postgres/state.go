@@ -49,6 +49,11 @@ func (m clusterMember) hasSQLData() bool { return m.sql.Version > 0 }
 // hasResponded reports whether Patroni returned the member's status or its list of the cluster.
 func (m clusterMember) hasResponded() bool { return m.Status != nil || m.Cluster != nil }
 
+// isUnreachable reports whether neither Patroni nor PostgreSQL was reached.
+func (m clusterMember) isUnreachable() bool {
+	return m.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, m.PostgresContact.State)
+}
+
 // postgresVersion returns PostgreSQL's version number, or 0 if it is unknown, and the probe from which that number
 // comes.
 func (m clusterMember) postgresVersion() (int, checks.Provenance) {
