@@ -14,7 +14,7 @@ const maxCommitWait = time.Minute
 // isWaitingForMissingStandby reports whether commits hang until an administrator acts or a standby returns.
 // In non-strict synchronous mode, Patroni itself stops requiring a lost standby after a few seconds.
 func (c clusterState) isWaitingForMissingStandby(replication replicationData) bool {
-	recoversSoon := c.isPatroniModeEnabled("synchronous_mode") && !c.isStrictlySynchronous() && !replication.hasSlowCommit()
+	recoversSoon := c.isSynchronous() && !c.isStrictlySynchronous() && !replication.hasSlowCommit()
 	return replication.isMissingStandbys() && !recoversSoon
 }
 
@@ -42,7 +42,7 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 		return writesCheck.Pass(result, node, "PostgreSQL on %s and its Carbonio databases are in read-write mode", node)
 	}
 
-	if c.isPatroniModeEnabled("synchronous_mode") {
+	if c.isSynchronous() {
 		finding = finding.CausedBy(replicasCheck.Ref(clusterTarget))
 	}
 	return finding.

@@ -27,8 +27,9 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	leader := leaders.Yes[0]
 	node := leader.Node()
+	isStandby := c.isStandbyCluster()
 	switch {
-	case leader.latestStatus().Role == roleStandbyLeader:
+	case isStandby && !remote.HasTypedServers(c.scope):
 		return leaderCheck.Fail(c.provenance, clusterTarget, "%s is the leader of a standby cluster, so no node accepts writes", node).
 			Got("%s", c.describeRoles()).
 			Want("a leader that accepts writes").
@@ -36,7 +37,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 				RunOn(node, "%s", patronictl("edit-config"))).
 			AsOutage()
 
-	case leader.sql.ReadOnly:
+	case leader.sql.ReadOnly && !isStandby:
 		remedy := allowWritesRemedy(node).
 			Then(checks.Fixf("Check that Patroni's configuration does not turn default_transaction_read_only on again.").
 				InspectOn(node, "%s", patronictl("show-config")))
@@ -64,6 +65,9 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return c.Unknown(leaderCheck,
 			"%s is the PostgreSQL leader, but %s may also be accepting writes", node, formatNodes(leaders.Unseen)).
 			Got("%s", c.describeRoles())
+
+	case isStandby:
+		return c.judgeStandbyLeader(leader)
 	}
 	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the PostgreSQL leader%s", node, c.missingStatusSuffix()).
 		Got("%s", c.describeRoles())

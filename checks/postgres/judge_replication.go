@@ -271,7 +271,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 	}
 
 	lacksStandby := len(c.membersThatListedCluster()) > 0 && !c.listsSynchronousStandby()
-	if !hasLeader || !c.isPatroniModeEnabled("synchronous_mode") || !lacksStandby {
+	if !hasLeader || !c.isSynchronous() || !lacksStandby {
 		return nil
 	}
 	warning := replicasCheck.Warn(c.provenance, clusterTarget,

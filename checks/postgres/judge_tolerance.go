@@ -135,7 +135,7 @@ func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) fa
 
 // promotesOnlySynchronous reports whether Patroni restricts a failover to synchronous standbys.
 func (c clusterState) promotesOnlySynchronous() bool {
-	return c.isPatroniModeEnabled("synchronous_mode") || c.listsSynchronousStandby()
+	return c.isSynchronous() || c.listsSynchronousStandby()
 }
 
 // lastPatroniPromotingAnyReplica is the last Patroni version that, in synchronous mode, promotes any replica if none has

@@ -91,10 +91,10 @@ func (d patroniData) fetchLeaderPosition(ctx context.Context, network checks.Net
 	defer client.Close()
 
 	status, _, err := client.fetchStatus(ctx)
-	if err != nil || status.WAL.Written == 0 || status.replicationStateOf(d.findListedMember(self).Name) != stateStreaming {
+	if err != nil || status.leaderPosition() == 0 || status.replicationStateOf(d.findListedMember(self).Name) != stateStreaming {
 		return nil
 	}
-	return &leaderPosition{Node: leader.Node, Written: status.WAL.Written}
+	return &leaderPosition{Node: leader.Node, Written: status.leaderPosition()}
 }
 
 // requeryWhileBehind compares a replica with its leader again, because a healthy replica falls behind for a moment
@@ -148,7 +148,7 @@ func (c clusterState) measureLag(replica, leader clusterMember) lagReading {
 
 	var written int64
 	if leader.hasStatus() {
-		written = leader.Status.WAL.Written
+		written = leader.Status.leaderPosition()
 	}
 	lag := replica.compareWithLeader(replica.Target, written, limits)
 	lag.listed = max(lag.listed, leader.findListedMember(replica.Target).Lag)

@@ -79,6 +79,15 @@ func (s memberStatus) hasLeaderRole() bool {
 
 func (s memberStatus) isRunningLeader() bool { return s.State == stateRunning && s.hasLeaderRole() }
 
+// leaderPosition returns the end of the WAL that a leader can send, or 0 if that is unknown. The leader of a standby cluster
+// writes none, and passes on what it has received.
+func (s memberStatus) leaderPosition() int64 {
+	if s.Role == roleStandbyLeader {
+		return max(s.WAL.Written, s.WAL.Received, s.WAL.Replayed)
+	}
+	return s.WAL.Written
+}
+
 // replicationStateOf returns the state of this member's connection to the named replica, or "" if there is none.
 func (s memberStatus) replicationStateOf(replicaName string) string {
 	state := ""

@@ -136,6 +136,27 @@ func (c clusterState) reportSilentLeader(leader clusterMember) checks.Finding {
 	return headline.Mark(finding, "the PostgreSQL leader does not respond", "the PostgreSQL leader responds again")
 }
 
+// judgeStandbyLeader returns the finding for the leader of a standby cluster, which is no fault outside Carbonio unless it has
+// lost its source. A leader that restores WAL from an archive is listed as "in archive recovery".
+func (c clusterState) judgeStandbyLeader(leader clusterMember) checks.Finding {
+	node := leader.Node()
+	isDisconnected := c.listsStreaming() && c.entryOf(leader).State == stateRunning && leader.latestStatus().ReplicationState == ""
+
+	if isDisconnected && !leader.hasJustStarted() {
+		finding := leaderCheck.Fail(c.provenance, clusterTarget, "%s leads a standby cluster, but is not streaming from the primary cluster", node).
+			Got("the state %q in Patroni's member list", stateRunning).
+			Want("%s", stateStreaming).
+			WithRemedy(checks.Fixf("Check that the server in Patroni's setting standby_cluster is up and accepts the replication login.").
+				InspectOn(node, "%s\n%s", patronictl("show-config"), showJournalCommand))
+		return headline.Mark(finding, "the standby cluster is not streaming", "the standby cluster streams again")
+	}
+
+	finding := leaderCheck.Warn(c.provenance, clusterTarget, "%s leads a standby cluster, which accepts no writes", node).
+		Got("%s", c.describeRoles()).
+		WithRemedy(checks.Fixf("No change is needed if this cluster is meant to be a standby. Otherwise remove standby_cluster from Patroni's settings."))
+	return headline.Mark(finding, "PostgreSQL is a standby cluster", "PostgreSQL is no longer a standby")
+}
+
 func showPatroniStatusRemedy(node string) checks.Remedy {
 	return checks.Fixf("Find out whether %s is up and runs Patroni.", node).
 		InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)

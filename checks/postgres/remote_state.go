@@ -127,14 +127,18 @@ func (c clusterState) listedReplicationState(replica clusterMember) string {
 	isSenderOutOfReach := c.hasMemberWith(func(m clusterMember) bool {
 		return m.isOutOfReach() && (m.listedAs.isLeader() || string(entry.Tags.Replicatefrom) == `"`+m.patroniName+`"`)
 	})
-	version := c.listReporter().latestStatus().Patroni.Version
-	listsStreaming := newerVersion(version, firstPatroniListingStreaming) == version
-	isConnected := entry.State == stateStreaming || entry.State == stateRunning && !listsStreaming
+	isConnected := entry.State == stateStreaming || entry.State == stateRunning && !c.listsStreaming()
 
 	if isSenderOutOfReach && isConnected && !entry.isLeader() {
 		return stateStreaming
 	}
 	return ""
+}
+
+// listsStreaming reports whether the member list tells a connected replica from one that only runs.
+func (c clusterState) listsStreaming() bool {
+	version := c.listReporter().latestStatus().Patroni.Version
+	return newerVersion(version, firstPatroniListingStreaming) == version
 }
 
 // mayBeDead reports whether a member is out of reach and takes no part in the replication. Patroni lists a dead member
@@ -163,7 +167,7 @@ func (c clusterState) isLagKnown(replica, leader clusterMember) bool {
 		entry := c.entryOf(replica)
 		return entry.Name != "" && entry.Lag != unknownLag
 	}
-	return leader.Status.WAL.Written != 0
+	return leader.Status.leaderPosition() != 0
 }
 
 // listedLag returns a reading in which the leader is ahead of the replica's received WAL by the lag that Patroni lists.

@@ -301,20 +301,19 @@ func (c clusterState) isFromOtherCluster(member clusterMember) bool {
 // acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
 func (c clusterState) acceptsWrites() bool {
 	leader, ok := c.soleLeader()
-	return ok && leader.latestStatus().Role != roleStandbyLeader &&
-		!leader.IsFull && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
+	return ok && !c.isStandbyCluster() && !leader.IsFull && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
 }
 
 // leaderRefusesWrites reports whether a login has shown that the leader is read-only, has no transaction IDs left, or
 // waits for a standby that was configured without Patroni's synchronous mode.
 func (c clusterState) leaderRefusesWrites() bool {
 	leader, ok := c.soleLeader()
-	return ok && (leader.sql.ReadOnly || c.hasExhaustedIDs(leader) || c.isMissingUnmanagedStandby(leader))
+	return ok && (leader.sql.ReadOnly && !c.isStandbyCluster() || c.hasExhaustedIDs(leader) || c.isMissingUnmanagedStandby(leader))
 }
 
 // isMissingUnmanagedStandby reports whether the leader's commits wait for a standby that Patroni did not choose.
 func (c clusterState) isMissingUnmanagedStandby(leader clusterMember) bool {
-	return leader.sql.replication().isMissingStandbys() && !c.isPatroniModeEnabled("synchronous_mode")
+	return leader.sql.replication().isMissingStandbys() && !c.isSynchronous()
 }
 
 // hasExhaustedIDs reports whether the leader has no transaction IDs left. Without a login to the leader, any replica
@@ -326,9 +325,21 @@ func (c clusterState) hasExhaustedIDs(leader clusterMember) bool {
 	return c.hasMemberWith(func(m clusterMember) bool { return m.sql.hasExhaustedIDs() })
 }
 
+// isStandbyCluster reports whether the leader replicates from another cluster.
+func (c clusterState) isStandbyCluster() bool {
+	leader, _ := c.soleLeader()
+	return leader.latestStatus().Role == roleStandbyLeader
+}
+
+// isSynchronous reports whether Patroni's synchronous mode is on. A standby cluster ignores the setting
+// (is_synchronous_mode in https://github.com/patroni/patroni/blob/v4.1.5/patroni/global_config.py).
+func (c clusterState) isSynchronous() bool {
+	return c.isPatroniModeEnabled("synchronous_mode") && !c.isStandbyCluster()
+}
+
 // isStrictlySynchronous reports whether commits must wait for a synchronous standby even when there is none.
 func (c clusterState) isStrictlySynchronous() bool {
-	return c.isPatroniModeEnabled("synchronous_mode") && c.isPatroniModeEnabled("synchronous_mode_strict")
+	return c.isSynchronous() && c.isPatroniModeEnabled("synchronous_mode_strict")
 }
 
 // areCommitsBlocked reports whether every commit waits for a synchronous standby that does not exist.

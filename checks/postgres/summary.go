@@ -29,6 +29,9 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 		return member.Status{Node: node.Node(), Presence: member.Silent}
 	case c.isLeader(node) == cluster.Yes:
 		status.Role = "leader"
+		if node.latestStatus().Role == roleStandbyLeader {
+			status.Role = "standby leader"
+		}
 		return status
 	case node.isLost:
 		status.Presence = member.Down
