@@ -149,7 +149,7 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))
 	}
 
-	if c.lacksMemberList() {
+	if lacksMemberList(c.scope) {
 		return c.limitToTypedServers(findings)
 	}
 	if !knowsAllDatabaseNodes(c.scope) {

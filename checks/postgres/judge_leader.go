@@ -105,7 +105,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	}
 	isCutOff := c.isCutOffWithoutDCS(possibleLeaders)
 	// If not all database nodes are known, the leader may be one that was not probed.
-	mayHaveOtherMembers := !knowsAllDatabaseNodes(c.scope) || c.lacksMemberList() && !c.followsDemotedLeader()
+	mayHaveOtherMembers := !knowsAllDatabaseNodes(c.scope) || lacksMemberList(c.scope) && !c.followsDemotedLeader()
 	if mayHaveOtherMembers || !xslices.All(possibleLeaders, c.hasLeftCluster) && !isCutOff {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")

@@ -54,7 +54,9 @@ type patroniParams struct {
 	// Member is set only with --servers. It is empty for a server that Patroni does not list.
 	Member *platform.PatroniMember `json:"member,omitempty"`
 
-	isRemote       bool
+	isRemote bool
+	// mayLackPatroni is set if no Patroni has answered the discovery, and the server was typed with the default port.
+	mayLackPatroni bool
 	members        []checks.Target[patroniParams]
 	replayLagLimit int64
 }
@@ -70,6 +72,11 @@ type patroniData struct {
 	PostgresContact peer.Contact `json:"database,omitzero"`
 	// RequiredCredential is what the API demands, such as "a login". Only a remote run sets it.
 	RequiredCredential string `json:"required_credential,omitempty"`
+
+	// IsPostgresPort is set if a remote run has found PostgreSQL on the port that should be Patroni's.
+	IsPostgresPort bool `json:",omitempty"`
+	// HasPatroniOnDefaultPort is set with IsPostgresPort if a Patroni responds on the default port of that host.
+	HasPatroniOnDefaultPort bool `json:",omitempty"`
 
 	// IsFull is set if the member leads, and its PostgreSQL refused new connections repeatedly because it has too many.
 	IsFull bool `json:"full,omitempty"`
@@ -194,11 +201,11 @@ func observePatroni(ctx context.Context, host checks.Host, target patroniTarget)
 		case overTLS.wantsCertificate.Load():
 			return patroniData{}, errors.New("the Patroni API requires a TLS client certificate")
 		case target.Ask.isRemote && isPostgresPort(ctx, host.Network, target.Address):
-			return notPatroni("this port is PostgreSQL's own"), nil
+			return describePostgresPort(ctx, host.Network, target.Address), nil
 		}
 	}
 
-	if address := postgresAddress(target); address != "" && data.latestStatus().isRunningLeader() {
+	if address := postgresAddress(target); address != "" && !target.Ask.mayLackPatroni && data.latestStatus().isRunningLeader() {
 		data.IsFull = isOutOfConnections(ctx, host.Network, address)
 	}
 	return data, err

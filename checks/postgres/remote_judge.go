@@ -74,6 +74,9 @@ func (c clusterState) explainSilence() checks.Finding {
 			WithRemedy(checks.Fixf("carbonio-check sends no credentials to the REST API. Name Patroni's own port instead of a proxy. " +
 				"If Patroni requires client certificates, restapi.verify_client: optional limits that to requests that change something."))
 	}
+	if servers := c.filterMembers(clusterMember.hasOnlyPostgres); len(servers) > 0 {
+		return c.explainMissingPatroni(finding, servers)
+	}
 	if others := c.filterMembers(func(m clusterMember) bool { return m.Contact.State == peer.WrongProtocol }); len(others) > 0 {
 		finding.Message = checks.Textf("port %s does not respond like Patroni's REST API, so the state of PostgreSQL is unknown",
 			strconv.Itoa(c.apiPortOf(others[0])))
@@ -82,13 +85,35 @@ func (c clusterState) explainSilence() checks.Finding {
 	return finding
 }
 
+// explainMissingPatroni returns the finding with the message and the fix for servers on which only PostgreSQL has answered.
+func (c clusterState) explainMissingPatroni(finding checks.Finding, servers []clusterMember) checks.Finding {
+	server := servers[max(0, slices.IndexFunc(servers, func(m clusterMember) bool { return m.HasPatroniOnDefaultPort }))]
+	host := remote.HostOf(server.Node())
+	port := strconv.Itoa(c.apiPortOf(server))
+
+	if server.HasPatroniOnDefaultPort {
+		finding.Message = checks.Textf("port %s of %s is PostgreSQL's own, but --servers needs the port of Patroni's REST API", port, host)
+		return finding.WithRemedy(checks.Fixf("Use --servers %s, where Patroni responds.", joinHostPort(host, patroniPort)))
+	}
+
+	finding.Message = checks.Textf("PostgreSQL responds on %s, but a remote run needs Patroni, which was not found there", host)
+	if !remote.HasTypedServers(c.scope) {
+		return finding.WithRemedy(showPatroniStatusRemedy(server.Node()))
+	}
+	return finding.WithRemedy(checks.Fixf("If PostgreSQL runs without Patroni, run \"carbonio-check postgres\" on the server itself. " +
+		"Otherwise check that Patroni is running, and name the port of its REST API with --servers HOST:PORT."))
+}
+
 func (c clusterState) silenceOf(member clusterMember) remoteview.Silence {
 	port := c.apiPortOf(member)
 	switch {
 	case member.Target.Address == "":
 		return remoteview.Silence{Node: member.Node(), Problem: remoteview.DoesNotResolve}
 	case member.RequiredCredential != "":
-		return remoteview.Silence{Node: member.Node(), Problem: fmt.Sprintf("requires %s on port %d", member.RequiredCredential, port)}
+		problem := fmt.Sprintf("requires %s on port %d", member.RequiredCredential, port)
+		return remoteview.Silence{Node: member.Node(), Problem: problem, HasAnswered: true}
+	case member.IsPostgresPort:
+		return remoteview.Silence{Node: member.Node(), Problem: fmt.Sprintf("has PostgreSQL on port %d", port), HasAnswered: true}
 	}
 	return remoteview.NewSilence(member.Node(), port, member.Contact)
 }
@@ -282,7 +307,7 @@ func (c clusterState) addRemoteLimits(findings []checks.Finding, observations ch
 		switch {
 		case finding.Status == checks.Unknown:
 			*finding = c.addLostDCSCauses(*finding)
-		case c.lacksMemberList():
+		case lacksMemberList(c.scope):
 			*finding = remoteview.NotChecked(*finding, "other members", "no member list")
 		case finding.Check == failureToleranceCheck:
 			*finding = remoteview.NotChecked(*finding, c.dcsKind()+" quorum", remoteview.OnlyOnNode)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/netip"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
@@ -22,13 +23,19 @@ func discoveredMember(scope checks.Scope, node string) *platform.PatroniMember {
 	return new(scope.Topology.Discovery.PatroniMembers[node])
 }
 
+// lacksMemberList reports whether a run with --servers knows only the typed servers, which may be a part of the cluster.
+func lacksMemberList(scope checks.Scope) bool {
+	discovery := scope.Topology.Discovery
+	return discovery != nil && len(discovery.PatroniMembers) == 0 && remote.HasTypedServers(scope)
+}
+
 // sharesHost reports whether other members run on a node's host. Such a node is named HOST:PORT.
 func sharesHost(node string) bool { return remote.HostOf(node) != node }
 
 // postgresAddress returns the address of the PostgreSQL next to a Patroni, or "" if it is unknown.
 func postgresAddress(target patroniTarget) string {
 	port := postgresPort
-	if target.Ask.Member != nil {
+	if target.Ask.Member != nil && !target.Ask.mayLackPatroni {
 		port = target.Ask.Member.PostgresPort
 	}
 
@@ -53,6 +60,20 @@ func isPostgresPort(ctx context.Context, network checks.Network, address string)
 	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
 	defer cancel()
 	return pingPostgres(ctx, network, address).State == peer.Open
+}
+
+// describePostgresPort returns the data for an address at which PostgreSQL has answered in place of Patroni.
+func describePostgresPort(ctx context.Context, network checks.Network, address string) patroniData {
+	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+	defer cancel()
+
+	server, _ := netip.ParseAddrPort(address)
+	identity, _ := IdentifyPatroni(ctx, network, platform.Node{Address: server.Addr()})
+
+	data := notPatroni("this port is PostgreSQL's own")
+	data.IsPostgresPort = true
+	data.HasPatroniOnDefaultPort = identity != nil
+	return data
 }
 
 // classifyUnusableResponse returns the data for a server that has responded with something other than a member's status.

@@ -6,7 +6,6 @@ package postgres
 import (
 	"slices"
 
-	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -95,12 +94,6 @@ func (c clusterState) listReporterFor(leader clusterMember) clusterMember {
 
 func (c clusterState) entryOf(member clusterMember) listedMember {
 	return c.listReporter().findListedMember(member.Target)
-}
-
-// lacksMemberList reports whether a run with --servers knows only the typed servers, which may be a part of the cluster.
-func (c clusterState) lacksMemberList() bool {
-	discovery := c.scope.Topology.Discovery
-	return discovery != nil && len(discovery.PatroniMembers) == 0 && remote.HasTypedServers(c.scope)
 }
 
 // followsDemotedLeader reports whether the replication shows that there is no leader, although the member list is unknown. A leader

@@ -54,6 +54,11 @@ func (m clusterMember) isUnreachable() bool {
 	return m.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, m.PostgresContact.State)
 }
 
+// hasOnlyPostgres reports whether PostgreSQL has answered, but Patroni has returned no status.
+func (m clusterMember) hasOnlyPostgres() bool {
+	return m.lacksStatus() && (m.PostgresContact.State == peer.Open || m.IsPostgresPort)
+}
+
 // postgresVersion returns PostgreSQL's version number, or 0 if it is unknown, and the probe from which that number
 // comes.
 func (m clusterMember) postgresVersion() (int, checks.Provenance) {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -33,11 +34,21 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 			status.Role = "standby leader"
 		}
 		return status
+	case node.hasOnlyPostgres() && connection == "":
+		status.Presence = member.Silent
+		status.Detail = "only PostgreSQL responds"
+		return status
+	case node.isLost && c.silenceOf(node).HasAnswered:
+		status.Presence = member.NotSeen
+		return status
 	case node.isLost:
 		status.Presence = member.Down
 		return status
 	case node.lacksStatus() && connection == "":
 		status.Presence = summary.PresenceAfter(node.Contact)
+		return status
+	case node.latestStatus().State == stateUnknown:
+		status.Presence = member.Silent
 		return status
 	case node.isPostgresDown(), node.latestStatus().isInTransition():
 		status.Presence = member.Down
@@ -45,8 +56,8 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	}
 
 	status.Role = "replica"
-	if c.listReporterFor(leader).findListedMember(node.Target).isSynchronousStandby() {
-		status.Role = "sync standby"
+	if entry := c.listReporterFor(leader).findListedMember(node.Target); entry.isSynchronousStandby() {
+		status.Role = strings.ReplaceAll(entry.Role, "_", " ")
 	}
 	if node.lacksStatus() {
 		// The leader may list the connection of a node that has just gone.
@@ -64,11 +75,15 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	return status
 }
 
-// lagOf returns the WAL that a replica has yet to replay. Positions in different histories cannot be compared.
+// lagOf returns the WAL that a replica has yet to replay. Positions in different histories cannot be compared,
+// and the listed position of a dead leader is outdated.
 func (c clusterState) lagOf(replica, leader clusterMember) member.Lag {
 	_, isForked := c.memberWithForkedTimeline()
 	timeline := replica.latestStatus().Timeline
-	if !c.isLagKnown(replica, leader) || isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
+	if !c.isLagKnown(replica, leader) || c.mayBeDead(leader) {
+		return member.Lag{}
+	}
+	if isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
 		return member.Lag{}
 	}
 	return member.Behind(c.measureLag(replica, leader).unreplayed(), member.Bytes)

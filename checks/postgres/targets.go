@@ -64,7 +64,12 @@ func patroniTargets(scope checks.Scope, _ checks.Host) ([]patroniTarget, error) 
 	}
 
 	targets := xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) patroniTarget {
-		params := patroniParams{Member: discoveredMember(scope, node.Name), isRemote: remote.IsRun(scope), replayLagLimit: replayLagLimit(scope)}
+		params := patroniParams{
+			Member:         discoveredMember(scope, node.Name),
+			isRemote:       remote.IsRun(scope),
+			mayLackPatroni: lacksMemberList(scope) && node.Port == patroniPort && !sharesHost(node.Name),
+			replayLagLimit: replayLagLimit(scope),
+		}
 		return patroniTarget{Name: node.Name, Node: node.Name, Address: remote.Patroni.Address(node), Ask: params}
 	})
 
