@@ -114,6 +114,10 @@ func findingAfterFailedLogin(check *checks.Check, result loginResult, login chec
 
 	finding := check.Unknown(result, node, "%s", login.Message)
 	finding.Reason = login.Reason
+	if login.Reason.String() == "" {
+		// A report counts the checks that have only the same reason to give, instead of repeating it.
+		finding.Reason = login.Message
+	}
 	if data, _ := result.Data(); data.UnverifiedReason != "" || login.Status == checks.Skip {
 		finding = check.Skip(result, node, "%s", login.Message)
 	}
@@ -141,9 +145,10 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
 			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), address.Port(node, postgresPort))
 	case data.UnverifiedReason != "":
+		// Observations of 0.8.0 and earlier have the placeholder.
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s because the server's identity could not be verified: %s",
-			node, data.UnverifiedReason).
+			node, strings.TrimPrefix(data.UnverifiedReason, placeholderAddress)).
 			WithRemedy(checks.Fixf(
 				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
 					"logins.postgres_unverified.", remote.HostOf(node)))

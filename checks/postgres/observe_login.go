@@ -121,6 +121,8 @@ const (
 	maintenanceDatabase = "postgres"
 	// allowedAuthMethods omits the method "password", which would send the password in clear text.
 	allowedAuthMethods = "none,md5,scram-sha-256"
+	// placeholderAddress is how pgconn's errors begin. It comes from newConfig, and no connection goes there.
+	placeholderAddress = "127.0.0.1:5432 (localhost): "
 	// maxServerMessageBytes limits the size of a single protocol message from PostgreSQL.
 	maxServerMessageBytes = 1 << 16
 )
@@ -318,6 +320,8 @@ func (t loginTransport) describeFailedLogin(
 		refusal := loginRefusal{Code: pgErr.Code, Message: checks.TruncateErrorDetail(pgErr.Message)}
 		return sqlSessionData{Refusal: refusal}, nil
 	}
+
+	err = withoutConnectionSettings(err)
 	if !dialer.accepted.Load() {
 		contact, err := peer.ClassifyDialError(ctx, err)
 		return sqlSessionData{Contact: contact}, err
@@ -326,12 +330,26 @@ func (t loginTransport) describeFailedLogin(
 		return sqlSessionData{}, ctx.Err()
 	}
 
-	// The outer error contains the user name, which must not be recorded.
-	cause := errors.Unwrap(err)
 	if t.tlsConfig != nil {
-		return sqlSessionData{UnverifiedReason: checks.TruncateErrorDetail(cause.Error())}, nil
+		return sqlSessionData{UnverifiedReason: checks.TruncateErrorDetail(err.Error())}, nil
 	}
-	return sqlSessionData{}, cause
+	return sqlSessionData{}, err
+}
+
+// withoutConnectionSettings returns the cause of an error of pgconn.ConnectConfig. The outer errors contain the user name, which
+// must not be recorded, and placeholderAddress.
+func withoutConnectionSettings(err error) error {
+	for strings.Contains(err.Error(), placeholderAddress) {
+		cause := errors.Unwrap(err)
+		if joined, ok := err.(interface{ Unwrap() []error }); ok {
+			cause = joined.Unwrap()[0]
+		}
+		if cause == nil {
+			break
+		}
+		err = cause
+	}
+	return err
 }
 
 // newConfig returns a connection configuration that depends only on its arguments, and not on environment variables
@@ -340,7 +358,7 @@ func (t loginTransport) newConfig(
 	ctx context.Context, network checks.Network, user, password string,
 ) (*pgconn.Config, error) {
 	config, err := pgconn.ParseConfig(
-		"host=localhost user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
+		"host=localhost port=5432 user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
 	if err != nil {
 		return nil, errors.New("one of the PG* environment variables is invalid")
 	}
