@@ -32,6 +32,9 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	uncertainty := reply.Delay / 2
 	minOffset := reply.Offset.Abs() - uncertainty
 	measured := measuredOffset{reply.Offset, uncertainty}
+	if roundDuration(reply.Offset) == 0 {
+		description = measured.describe() // The words for no offset claim an accuracy, which the round trip limits.
+	}
 
 	var finding checks.Finding
 	limit := l.warn

@@ -28,7 +28,7 @@ type measuredOffset struct{ offset, uncertainty time.Duration }
 
 // describe returns the offset, or only its bound if a slow reply alone could explain it.
 func (m measuredOffset) describe() checks.Amount {
-	if size := m.offset.Abs(); roundDuration(size) > 0 && size <= m.uncertainty {
+	if size := m.offset.Abs(); size <= m.uncertainty && roundDuration(size+m.uncertainty) > smallestShownOffset {
 		return checks.Amount(fmt.Sprintf("accurate to %v", roundDuration(size+m.uncertainty)))
 	}
 	return formatOffset(m.offset)
