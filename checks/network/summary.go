@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/words/english"
 )
@@ -45,7 +46,7 @@ func describePings(subject summary.Subject) string {
 	switch nodes := len(peersByVantage); {
 	case len(subject.Scope.Vantages) == 1:
 		text = "pings reach " + describeShare(answered, answered+unanswered, "other node")
-	case unanswered == 0 && nodes == mostPeers+1 && answered == nodes*mostPeers:
+	case unanswered == 0 && nodes == len(subject.Scope.Topology.Nodes) && nodes == mostPeers+1 && answered == nodes*mostPeers:
 		text = "pings reach " + english.All(nodes) + " nodes"
 	}
 	if slowest == nil {
@@ -59,9 +60,11 @@ func describePings(subject summary.Subject) string {
 	return text
 }
 
-// describeExternalHosts counts the hosts that every node which needs them can use.
+// describeExternalHosts counts the hosts that every node which needs them can use. If the nodes differ, it counts
+// the other hosts, and names the nodes that miss them.
 func describeExternalHosts(subject summary.Subject) string {
-	isTried, hasProblem := map[string]bool{}, map[string]bool{}
+	isTried := map[string]bool{}
+	reachedBy, missedBy := map[string][]string{}, map[string][]string{}
 	for _, finding := range subject.Findings(outboundCheck) {
 		status, host := summary.StatusOf(finding), checks.ParseTargetName(finding.Target).Node
 		if finding.Sums || host == "" || status == checks.Skip || status == checks.Unknown {
@@ -69,15 +72,27 @@ func describeExternalHosts(subject summary.Subject) string {
 		}
 
 		isTried[host] = true
-		if status != checks.Pass {
-			hasProblem[host] = true
+		if status == checks.Pass {
+			reachedBy[host] = append(reachedBy[host], finding.Vantage)
+		} else {
+			missedBy[host] = append(missedBy[host], finding.Vantage)
 		}
 	}
 
 	if len(isTried) == 0 {
 		return ""
 	}
-	return describeShare(len(isTried)-len(hasProblem), len(isTried), "external host") + " reached"
+
+	var missing []string
+	var nodesDiffer bool
+	for host, nodes := range missedBy {
+		missing = append(missing, nodes...)
+		nodesDiffer = nodesDiffer || len(cluster.Difference(reachedBy[host], nodes)) > 0
+	}
+	if nodesDiffer {
+		return describeShare(len(missedBy), len(isTried), "external host") + " not reached" + subject.On(missing...)
+	}
+	return describeShare(len(isTried)-len(missedBy), len(isTried), "external host") + " reached"
 }
 
 // describeShare returns a text such as "6 of 7 paths", or "7 paths" if none is missing.
