@@ -46,7 +46,7 @@ func (b bucketResult) judge(scope checks.Scope) []checks.Finding {
 		b.judgePermissions(scope),
 		b.judgeIntegrity(),
 		b.judgeConsistency(),
-		b.judgeWriteTime(time.Duration(maxWriteTimeSetting.Value(scope))),
+		summary.With(b.judgeWriteTime(time.Duration(maxWriteTimeSetting.Value(scope))), b.Target.Ask.Bucket),
 	)
 }
 

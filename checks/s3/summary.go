@@ -22,18 +22,41 @@ func summarize(subject summary.Subject) string {
 		return ""
 	}
 
+	// A speed names its buckets, unless it was measured in all.
+	isMeasuredInAll := true
+	describeWorst := func(check *checks.Check, metric *checks.Metric, badness func(float64) float64, describe func(float64) string) string {
+		var where string
+		if measured := measuredBuckets(subject, check, metric); len(measured) > 0 && len(measured) < len(names) {
+			isMeasuredInAll = false
+			where = " in " + english.ByCount(len(measured), "", "the slowest of ") + summary.List(measured)
+		}
+		return subject.Measured(check, metric).Worst(badness, func(value float64) string { return describe(value) + where })
+	}
+
 	speed := summary.Join(
-		subject.Measured(writeTimeCheck, writeTimeMetric).Worst(summary.Highest, func(seconds float64) string {
+		describeWorst(writeTimeCheck, writeTimeMetric, summary.Highest, func(seconds float64) string {
 			return fmt.Sprintf("a small write takes %s", max(time.Duration(seconds*float64(time.Second)).Round(time.Millisecond), time.Millisecond))
 		}),
-		subject.Measured(throughputCheck, readRateMetric).Worst(summary.Lowest, func(bytesPerSecond float64) string {
+		describeWorst(throughputCheck, readRateMetric, summary.Lowest, func(bytesPerSecond float64) string {
 			return fmt.Sprintf("reads reach %s/s", amount.Size(bytesPerSecond))
 		}),
 	)
-	if len(names) > 1 && speed != "" {
+	if len(names) > 1 && speed != "" && isMeasuredInAll {
 		speed = "at worst " + speed
 	}
 
 	buckets := english.ByCount(len(names), "bucket ", "buckets ") + summary.List(names)
 	return summary.Join(buckets, cmp.Or(speed, "speed not measured"))
+}
+
+// measuredBuckets returns the names of the buckets for which the check has a value of the metric.
+func measuredBuckets(subject summary.Subject, check *checks.Check, metric *checks.Metric) []string {
+	var names []string
+	for _, finding := range subject.Findings(check) {
+		name, isNamed := finding.Marks.Reading().(string)
+		if _, isMeasured := summary.MeasurementOf(finding, metric); isNamed && isMeasured {
+			names = append(names, name)
+		}
+	}
+	return xslices.SortedUnique(names)
 }
