@@ -125,10 +125,9 @@ func judgeSmartScan(
 
 	switch {
 	case !data.LastRun.IsZero():
-		return judgeBackupAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan on "+node, data.LastRun)
+		return judgeBackupAge(scope, smartScanCheck, result.Origin, node, "SmartScan", data.LastRun)
 	case !files.NewestArchive.IsZero():
-		return judgeBackupAge(scope, smartScanCheck, destination.Origin, node,
-			"the last SmartScan archive on "+node, files.NewestArchive)
+		return judgeBackupAge(scope, smartScanCheck, destination.Origin, node, "SmartScan archive", files.NewestArchive)
 	case !ok:
 		return smartScanCheck.UnknownFromProbe(result, node)
 	}
@@ -139,12 +138,13 @@ func judgeSmartScan(
 // judgeBackupAge returns a failure if a part of the backup, such as the LDAP dump, was older than the setting
 // policy.backup_age at the time of the probe. Otherwise it returns a pass.
 func judgeBackupAge(
-	scope checks.Scope, check *checks.Check, origin checks.Origin, node, item string, created time.Time,
+	scope checks.Scope, check *checks.Check, origin checks.Origin, node, part string, created time.Time,
 ) checks.Finding {
 	// Accept a partial probe result, because a file's age is known even if the probe's later call of df failed.
 	provenance := origin.Proof().AcceptPartial()
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
+	item := "the last " + part + " on " + node
 	age := origin.At.Sub(created)
 
 	finding := check.Pass(provenance, node, "%s is dated %s UTC", item, date)
@@ -154,7 +154,7 @@ func judgeBackupAge(
 			Got("%s UTC", date).
 			Want("at most %s old", amount.Period(maxAge))
 	}
-	return summary.With(finding, amount.Age(age))
+	return summary.With(finding, backupAge{part: part, age: amount.Age(age)})
 }
 
 // judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.
@@ -231,8 +231,7 @@ func judgeLDAPDump(
 			WithRemedy(remedy)
 		return headline.Mark(finding, "the LDAP backup fails", "LDAP is backed up again")
 	case !files.NewestDump.IsZero():
-		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node,
-			"the last LDAP dump on "+node, files.NewestDump)
+		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node, "LDAP dump", files.NewestDump)
 	case !ok:
 		return ldapDumpCheck.UnknownFromProbe(result, node)
 	}
