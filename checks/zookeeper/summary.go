@@ -33,12 +33,13 @@ func (e ensembleState) statusOf(server ensembleMember) member.Status {
 }
 
 // lagOf returns the transactions that a server lacks. A follower keeps its old epoch until the new one has a transaction.
+// After that, the transactions that it lacks of the old epoch cannot be counted.
 func lagOf(server, leader ensembleMember) member.Lag {
 	switch {
 	case !server.HasZxid, !leader.HasZxid, server.Node() == leader.Node(), server.zxidEpoch() > leader.zxidEpoch():
 		return member.Lag{}
-	case server.zxidEpoch() < leader.zxidEpoch():
-		return member.Behind(int64(leader.zxidCounter()), member.Transactions)
+	case server.zxidEpoch() < leader.zxidEpoch() && leader.zxidCounter() > 0:
+		return member.Lag{}
 	}
 	return member.Behind(int64(leader.zxidCounter())-int64(server.zxidCounter()), member.Transactions)
 }
