@@ -25,6 +25,10 @@ func (s meshState) statusOf(server serverName) member.Status {
 	case server.Node() == s.Vantage && len(s.Members.Value) == 0:
 		status.Presence = summary.PresenceAfter(s.Contact)
 		return status
+	case server.Node() == s.Vantage && s.isCutOff() && s.isAliveServer(server):
+		// The other members list it as failed, but it has just responded.
+		status.Presence = member.Up
+		return status
 	case len(s.Members.Value) == 0, s.isCutOff():
 		return status
 	case !s.isAliveServer(server):
