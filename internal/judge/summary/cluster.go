@@ -61,16 +61,25 @@ func describeMembers(terms Cluster, service checks.Cluster) string {
 }
 
 // describeReady returns how many members can vote or take over now, if a fault keeps one that is up from doing so. The entries
-// and the table of clusters count those.
+// and the table of clusters count those. If another one that is up may or may not be ready, it counts the hindered ones instead.
 func describeReady(service checks.Cluster) string {
-	isHindered := func(status member.Status) bool {
+	var hindered, undecided int
+	for _, status := range service.Statuses {
 		_, isObstructed := service.Obstacles[status.Node]
-		mayBeReady := slices.Contains(service.Unseen, status.Node) && !isObstructed
-		return status.Presence == member.Up && !slices.Contains(service.Able, status.Node) && !mayBeReady
+		switch {
+		case status.Presence != member.Up, slices.Contains(service.Able, status.Node):
+		case slices.Contains(service.Unseen, status.Node) && !isObstructed:
+			undecided++
+		default:
+			hindered++
+		}
 	}
 
-	if !slices.ContainsFunc(service.Statuses, isHindered) {
+	switch {
+	case hindered == 0:
 		return ""
+	case undecided > 0:
+		return fmt.Sprintf("%d not ready", hindered)
 	}
 	return fmt.Sprintf("%d ready", len(service.Able))
 }

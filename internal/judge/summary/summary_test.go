@@ -35,6 +35,18 @@ func TestAValueNamesItsNodesUnlessAllHaveIt(t *testing.T) {
 	}
 }
 
+func TestReadyMembersAreNotCountedWhileOneThatIsUpIsUnknown(t *testing.T) {
+	service := checks.Cluster{
+		Members:  []string{"a", "b", "c"},
+		Able:     []string{"a"},
+		Statuses: []member.Status{{Node: "a", Presence: member.Up}, {Node: "b", Presence: member.Up}, {Node: "c", Presence: member.Up}},
+	}
+	assert.Equal(t, "1 ready", describeReady(service))
+
+	service.Unseen = []string{"c"}
+	assert.Equal(t, "1 not ready", describeReady(service))
+}
+
 func TestAClusterCannotLoseANodeThatItsBaseNeeds(t *testing.T) {
 	database := checks.Cluster{
 		Check:    testCheck,
