@@ -208,7 +208,7 @@ func renderClusterInFull(cluster checks.Cluster) string {
 	for _, status := range cluster.Statuses {
 		facts := []string{status.Role, status.Presence.String(), status.Detail}
 		if status.Lag.IsMeasured() {
-			facts = append(facts, "lag "+status.Lag.String())
+			facts = append(facts, status.Lag.Heading()+" "+status.Lag.String())
 		}
 		p.add(status.Node+" is", summary.Join(facts...))
 	}

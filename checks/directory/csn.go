@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -90,6 +91,8 @@ type csnGap struct {
 	serverID string
 	// lastCSN is the newest change that the lagging server has from this master. It is empty if the server has none.
 	lastCSN string
+	// newestCSN is the newest missing change. The dates of the missing changes before it are unknown.
+	newestCSN string
 	// isShrinking is set if the server received some of the missing changes while the probe ran.
 	isShrinking bool
 	// sources holds the other servers that already have some of the missing changes.
@@ -110,6 +113,7 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 		gaps = append(gaps, csnGap{
 			serverID:    serverID,
 			lastCSN:     last[serverID],
+			newestCSN:   target[serverID],
 			isShrinking: first[serverID] < last[serverID] || server.isInSyncreplRefresh(),
 			sources: xslices.Filter(s.Members, func(other *serverState) bool {
 				return other.hasReadableCSNs() && s.latestCSNs(other)[serverID] > last[serverID]
@@ -117,6 +121,18 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 		})
 	}
 	return gaps
+}
+
+// describe returns which changes are missing. Its dates are by the clock of the master that made the changes.
+func (g csnGap) describe() checks.Text {
+	formatDate := func(csn string) string { return csnTime(csn).Format(time.DateTime) + " UTC" }
+
+	arrived := "none has arrived"
+	if g.lastCSN != "" {
+		arrived = "the last that arrived is dated " + formatDate(g.lastCSN)
+	}
+	return checks.Textf("changes of server ID %s, held by %s; the newest is dated %s, and %s",
+		formatServerID(g.serverID), formatNodes(g.sources), checks.Amount(formatDate(g.newestCSN)), checks.Amount(arrived))
 }
 
 func (g csnGap) isStuck() bool { return !g.isShrinking }

@@ -81,8 +81,8 @@ var lagWarnSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_warn",
 	Default: platform.Duration(30 * time.Second),
 	Unit:    "a duration, such as 30s",
-	Doc: "Warn if the replication lag of an LDAP server that is receiving changes exceeds this duration. A server that " +
-		"is behind and receives no changes always fails the check.",
+	Doc: "Warn if an LDAP server is receiving changes, but the newest one that it is missing was made more than this long " +
+		"after the last one that arrived. A server that is missing changes and receives none always fails the check.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
@@ -91,7 +91,8 @@ var lagFailSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_fail",
 	Default: platform.Duration(5 * time.Minute),
 	Unit:    "a duration, such as 5m",
-	Doc:     "Fail if the replication lag of an LDAP server that is receiving changes exceeds this duration.",
+	Doc: "Fail if an LDAP server is receiving changes, but the newest one that it is missing was made more than this long " +
+		"after the last one that arrived.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
@@ -371,7 +372,8 @@ var futureCSNCheck = &checks.Check{
 
 var lagMetric = &checks.Metric{
 	Name: "directory_lag_seconds",
-	Doc:  "How far the LDAP server's latest change is behind the latest change on any server.",
+	Doc: "The longest time between the last change that the LDAP server has from a master and that master's newest change. " +
+		"It does not grow while nothing is written, so it is not the time for which changes have been missing.",
 }
 
 var csnCheck = &checks.Check{
@@ -405,6 +407,9 @@ var csnCheck = &checks.Check{
 			"installer's, and another master has some. Otherwise it exports both, and you decide.",
 		"A server that only polls for changes (refreshOnly) fails while a change waits for the next poll.",
 		"Without a login, stopped replication shows only once a change is missing.",
+		"contextCSN dates only the newest missing change and the last one that arrived, so changes may have been missing for " +
+			"longer than is shown. The dates are by the clock of the master that made the change, and an age is wrong by as " +
+			"much as that clock differs from the checking machine's.",
 		"With --servers, only one suffix is compared: the empty one, or else the first in alphabetical order that has a contextCSN.",
 	},
 }

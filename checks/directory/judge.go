@@ -170,12 +170,12 @@ func formatNodes[M cluster.Member](members []M) string {
 	return english.List(cluster.NodeNames(members))
 }
 
-// roundLag returns a replication lag in whole seconds, or in whole minutes if it is too long to read as seconds.
-func roundLag(lag time.Duration) fmt.Stringer {
-	if lag >= 10*time.Minute {
-		return amount.Age(lag)
+// roundDistance returns the time between two changes in whole seconds, or in larger units if it is too long to read so.
+func roundDistance(distance time.Duration) fmt.Stringer {
+	if distance >= 10*time.Minute {
+		return amount.Age(distance)
 	}
-	return amount.Period(lag.Round(time.Second))
+	return amount.Period(distance.Round(time.Second))
 }
 
 // roundToTenthOfSecond returns the duration rounded to a tenth of a second.

@@ -3,17 +3,18 @@ package directory
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
+
+// missingChangesKey is the key of the evidence that lists a server's missing changes.
+const missingChangesKey = "lacks"
 
 // judgeCSN checks that a server has received every change that any server had when the probe began. The argument target
 // holds the newest of those changes for each master.
@@ -40,7 +41,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		finding := csnCheck.Warn(d, node,
 			"%s is missing changes from a restarted LDAP server but will receive them when it reconnects", node)
 		return withCSNs(finding, csns, target).
-			WithMeasurement(lagMetric, d.maxLag(csns).Seconds()).
+			WithMeasurement(lagMetric, d.maxDistance(csns).Seconds()).
 			WithRemedy(waitForReconnectRemedy)
 	}
 
@@ -111,8 +112,9 @@ func (d directoryState) providerCanFillCSNGap(link replicationLink, gap csnGap) 
 }
 
 // judgeLaggingServer returns the finding for a server that lacks changes. The finding is a failure if the changes of
-// some master have stopped arriving. Otherwise the verdict depends on how far behind the server is.
+// some master have stopped arriving. Otherwise the verdict depends on [directoryState.maxDistance].
 func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) checks.Finding {
+	const slowArrivalFormat = "LDAP on %s is receiving changes, but is missing some that were made up to %s after the last that arrived"
 	node := server.Name
 
 	// A brief replication lag is normal, so the server is judged only if its first and last read are far enough apart.
@@ -123,7 +125,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	}
 
 	csns := d.latestCSNs(server)
-	lag := d.maxLag(csns)
+	distance := d.maxDistance(csns)
 	isStuck := slices.ContainsFunc(gaps, csnGap.isStuck)
 	diverged := d.findDivergedServer(csns, gaps)
 
@@ -136,18 +138,17 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
 			"LDAP on %s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
-	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
-		finding = csnCheck.Pass(d, node, "LDAP on %s is receiving changes and is about %s behind", node,
-			roundToTenthOfSecond(max(lag, 100*time.Millisecond)))
-	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
-		finding = csnCheck.Warn(d, node, "LDAP on %s is receiving changes but is %s behind", node, roundLag(lag))
+	case distance <= time.Duration(lagWarnSetting.Value(d.scope)):
+		finding = csnCheck.Pass(d, node, "LDAP on %s is receiving changes, and the newest have yet to arrive", node)
+	case distance <= time.Duration(lagFailSetting.Value(d.scope)):
+		finding = csnCheck.Warn(d, node, slowArrivalFormat, node, roundDistance(distance))
 		finding.MayBeConsequence = true
 	default:
-		finding = csnCheck.Fail(d, node, "LDAP on %s is receiving changes but is %s behind", node, roundLag(lag))
+		finding = csnCheck.Fail(d, node, slowArrivalFormat, node, roundDistance(distance))
 	}
 
-	finding = withCSNs(d.addLagDetails(finding, server, gaps), csns, d.newestCSNsAtFirstRead()).
-		WithMeasurement(lagMetric, lag.Seconds())
+	finding = withCSNs(d.addGapDetails(finding, server, gaps), csns, d.newestCSNsAtFirstRead()).
+		WithMeasurement(lagMetric, distance.Seconds())
 	if finding.Status == checks.Pass {
 		return finding
 	}
@@ -204,16 +205,11 @@ func soleMasterWithChanges(gaps []csnGap) *serverState {
 	return masters[0]
 }
 
-// addLagDetails returns the finding with two additions: how far the server is behind or ahead of each other server, and
-// the possible causes of its missing changes.
-func (d directoryState) addLagDetails(finding checks.Finding, server *serverState, gaps []csnGap) checks.Finding {
+// addGapDetails returns the finding with the changes that the server is missing, and the possible causes.
+func (d directoryState) addGapDetails(finding checks.Finding, server *serverState, gaps []csnGap) checks.Finding {
 	node := server.Name
-	csns := d.latestCSNs(server)
-
-	var distances checks.TextLines
 	for _, other := range d.Members {
-		if distance := d.describeCSNDifference(csns, other); distance != "" {
-			distances = append(distances, checks.Textf("%s %s", distance, other.Name))
+		if other.hasReadableCSNs() && !maps.Equal(d.latestCSNs(server), d.latestCSNs(other)) {
 			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
 		}
 	}
@@ -235,21 +231,21 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 			finding = finding.CausedBy(outOfSpaceCauses(source.Name)...)
 		}
 	}
-	return finding.WithEvidence("lag", "%s", distances)
+	return finding.WithEvidence(missingChangesKey, "%s", checks.TextLines(xslices.Map(gaps, csnGap.describe)))
 }
 
-// maxLag returns how far a server with the given change sequence numbers is behind the other servers.
-// It compares the changes of each master separately, and returns the largest time difference.
-func (d directoryState) maxLag(csns csnVector) time.Duration {
-	lag := time.Duration(0)
+// maxDistance returns the longest time between the last change of a master that a server has, and the newest one on any
+// other server. That is no lag, because it stays the same for as long as nothing is written.
+func (d directoryState) maxDistance(csns csnVector) time.Duration {
+	distance := time.Duration(0)
 	for _, other := range xslices.Filter(d.Members, (*serverState).hasReadableCSNs) {
 		for serverID, otherCSN := range d.latestCSNs(other) {
 			if csn := csns[serverID]; csn != "" && otherCSN > csn {
-				lag = max(lag, csnTime(otherCSN).Sub(csnTime(csn)))
+				distance = max(distance, csnTime(otherCSN).Sub(csnTime(csn)))
 			}
 		}
 	}
-	return lag
+	return distance
 }
 
 // findDivergedServer returns a server that has diverged from the lagging server, or nil if there is none.
@@ -263,41 +259,6 @@ func (d directoryState) findDivergedServer(csns csnVector, gaps []csnGap) *serve
 		}
 	}
 	return nil
-}
-
-// describeCSNDifference returns words that precede the other server's name, such as "10 minutes behind". It returns ""
-// if both servers have the same changes, or if those of the other are unknown.
-func (d directoryState) describeCSNDifference(csns csnVector, other *serverState) checks.Amount {
-	if !other.hasReadableCSNs() {
-		return ""
-	}
-
-	var differences []string
-	if distance := describeMissingChanges(csns, d.latestCSNs(other)); distance != "" {
-		differences = append(differences, distance+" behind")
-	}
-	if distance := describeMissingChanges(d.latestCSNs(other), csns); distance != "" {
-		differences = append(differences, distance+" ahead of")
-	}
-	return checks.Amount(strings.Join(differences, " and "))
-}
-
-// describeMissingChanges returns the span of the changes that only the other vector has, or "" if there are none.
-func describeMissingChanges(csns, other csnVector) string {
-	var lag time.Duration
-	for _, serverID := range slices.Sorted(maps.Keys(other)) {
-		switch csn := csns[serverID]; {
-		case csn == "":
-			return "the whole history of server ID " + formatServerID(serverID)
-		case csn < other[serverID]:
-			lag = max(lag, csnTime(other[serverID]).Sub(csnTime(csn)), time.Millisecond)
-		}
-	}
-
-	if lag == 0 {
-		return ""
-	}
-	return member.Behind(lag.Milliseconds(), member.Milliseconds).String()
 }
 
 // withCSNs returns the finding with the CSNs that a server has, and those that it should have.

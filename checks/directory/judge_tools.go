@@ -114,7 +114,7 @@ func judgeReplchkCodes(
 		return finding
 	}
 
-	// A server that is catching up passes here. The check directory.csn judges whether its lag is too large.
+	// A server that is catching up passes here. The check directory.csn judges whether it lacks too much.
 	if len(catchingUp) > 0 {
 		return replicationToolsCheck.Pass(result, replchkTarget,
 			"zmreplchk reports that %s is behind but is receiving changes", ldapURLHost(catchingUp[0].URL))
@@ -122,14 +122,13 @@ func judgeReplchkCodes(
 	return replicationToolsCheck.Pass(result, replchkTarget, "zmreplchk reports that all servers are in sync")
 }
 
-// statusText returns the server's status as zmreplchk printed it. For a server that is out of sync, zmreplchk prints
-// the lag as the status. The lag differs in each run, so it is wrapped in checks.Amount, the type for values that vary
-// between runs.
-func (s replchkStatus) statusText() checks.Text {
+// statusText returns the server's status as zmreplchk printed it, unless the server is out of sync. zmreplchk then prints
+// the time between two changes as if it were a lag.
+func (s replchkStatus) statusText() string {
 	if s.isOutOfSync() {
-		return checks.Textf("%s", checks.Amount(s.Status))
+		return "out of sync"
 	}
-	return checks.Textf("%s", s.Status)
+	return s.Status
 }
 
 // isNonReplicatingMaster reports whether the server is a master without CSNs or without a server ID.

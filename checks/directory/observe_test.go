@@ -74,7 +74,7 @@ func TestStaysBehind(t *testing.T) {
 		_, findings := env.observeAndJudge(t, generousTimeout)
 		require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings),
 			checkstest.RenderFindings(findings))
-		require.Contains(t, checkstest.RenderFindings(findings), "3 seconds behind "+firstMaster)
+		require.Contains(t, checkstest.RenderFindings(findings), "changes of server ID 2, held by "+firstMaster)
 	})
 }
 

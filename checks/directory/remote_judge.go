@@ -220,8 +220,8 @@ func (r remoteRun) groupStoppedReplication(findings []checks.Finding, check *che
 	remedy := checks.Fixf("Read the replication log on each of these servers.")
 	for _, member := range members {
 		nodes = append(nodes, member.Target)
-		if lag, isMeasured := member.Evidence["lag"]; isMeasured {
-			evidence = append(evidence, checks.Textf("%s is %s", member.Target, lag))
+		if missing, isKnown := member.Evidence[missingChangesKey]; isKnown {
+			evidence = append(evidence, checks.Textf("%s is missing %s", member.Target, missing))
 		} else {
 			evidence = append(evidence, member.Message)
 		}

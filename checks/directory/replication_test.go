@@ -66,8 +66,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; the whole history of server ID 2 behind a\n" +
-					"the whole history of server ID 2 behind b",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; changes of server ID 2, held by a and b; " +
+					"the newest is dated 2026-11-22 00:48:57 UTC, and none has arrived",
 			},
 		},
 		"older": {
@@ -79,8 +79,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; 7 seconds behind a\n" +
-					"7 seconds behind b",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; changes of server ID 2, held by a and b; " +
+					"the newest is dated 2026-11-22 00:48:57 UTC, and the last that arrived is dated 2026-11-22 00:48:50 UTC",
 			},
 		},
 		"parted": {
@@ -90,9 +90,11 @@ func TestJudgeCSN(t *testing.T) {
 			},
 			want: []string{
 				"fail a: the LDAP servers a and b have diverged, and each was still missing changes from the other " +
-					"after 3s; 7 seconds behind and 17 seconds ahead of b",
+					"after 3s; changes of server ID 2, held by b; " +
+					"the newest is dated 2026-11-22 00:48:57 UTC, and the last that arrived is dated 2026-11-22 00:48:50 UTC",
 				"fail b: the LDAP servers b and a have diverged, and each was still missing changes from the other " +
-					"after 3s; 17 seconds behind and 7 seconds ahead of a",
+					"after 3s; changes of server ID 1, held by a; " +
+					"the newest is dated 2026-11-22 00:48:57 UTC, and the last that arrived is dated 2026-11-22 00:48:40 UTC",
 			},
 		},
 		"an ID that nobody wrote under": {
@@ -141,7 +143,7 @@ func TestJudgeCSN(t *testing.T) {
 
 				line := string(finding.Status) + " " + finding.Target
 				if finding.Status != checks.Pass {
-					line += ": " + finding.Message.String() + "; " + finding.Evidence["lag"].String()
+					line += ": " + finding.Message.String() + "; " + finding.Evidence[missingChangesKey].String()
 				}
 
 				got = append(got, line)

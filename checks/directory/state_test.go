@@ -145,19 +145,19 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(50, "002")},
 				[]string{csnAt(98, "001"), csnAt(50, "002")}),
-			want: "pass LDAP on b is receiving changes and is about 5s behind",
+			want: "pass LDAP on b is receiving changes, and the newest have yet to arrive",
 		},
 		"by much": {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "warn LDAP on b is receiving changes but is 63 seconds behind",
+			want: "warn LDAP on b is receiving changes, but is missing some that were made up to 63 seconds after the last that arrived",
 		},
 		"by far too much": {
 			ahead: ahead(3600),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "fail LDAP on b is receiving changes but is 59 minutes behind",
+			want: "fail LDAP on b is receiving changes, but is missing some that were made up to 59 minutes after the last that arrived",
 		},
 		"standing still": {
 			ahead: ahead(103),
@@ -204,7 +204,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 
 	state := stateWithInventory(t, ahead(103), fetching)
 	require.Contains(t, state.judgeCSN(state.Members[1], state.newestCSNsAtFirstRead()).Message.String(),
-		"b is receiving changes and is about 5s behind")
+		"b is receiving changes, and the newest have yet to arrive")
 
 	fetching.Last.CSNs = nil
 	state = stateWithInventory(t, ahead(103), fetching)

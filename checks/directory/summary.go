@@ -1,12 +1,18 @@
 package directory
 
 import (
-	"math"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/member"
+)
+
+// The age of a missing change compares its writer's clock with the probing node's, so it is shown only within these bounds.
+const (
+	minPlausibleAge = 10 * time.Second
+	maxPlausibleAge = 365 * 24 * time.Hour
 )
 
 func summarize(subject summary.Subject) string {
@@ -16,6 +22,7 @@ func summarize(subject summary.Subject) string {
 		Replication: []*checks.Check{
 			csnCheck, syncAgreementsCheck, replicationLinksCheck, entryCountCheck, contentsCheck, canaryCheck, replicationToolsCheck,
 		},
+		IsReplicationUnproven: !subject.Passes(replicationLinksCheck) && !subject.Passes(canaryCheck),
 	})
 }
 
@@ -40,20 +47,31 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 		status.Detail = "not writable"
 	}
 
-	// The changes of unrelated directories have no distance.
+	// Unrelated directories lack none of each other's changes.
 	if len(d.Members) > 1 && (!server.isTyped() || len(d.separations) == 0) {
-		status.Lag = d.lagOf(server)
+		status.Lag = d.missingChangesOf(server)
 	}
 	return status
 }
 
-// lagOf returns the lag that directory.csn measures. That is 0 also if all changes of a master are missing, so only a
-// pass shows that there is none.
-func (d directoryState) lagOf(server *serverState) member.Lag {
-	finding := d.judgeCSN(server, d.newestCSNsAtFirstRead())
-	seconds, _ := summary.MeasurementOf(&finding, lagMetric)
-	if seconds == 0 && finding.Status != checks.Pass {
+// missingChangesOf returns whether directory.csn finds changes missing on the server, and for how long at least.
+func (d directoryState) missingChangesOf(server *serverState) member.Lag {
+	target := d.newestCSNsAtFirstRead()
+	finding := d.judgeCSN(server, target)
+	if _, isCompared := summary.MeasurementOf(&finding, lagMetric); !isCompared && finding.Status != checks.Pass {
 		return member.Lag{}
 	}
-	return member.Behind(int64(math.Ceil(seconds*1000)), member.Milliseconds)
+
+	gaps := d.findGaps(server, target)
+	if len(gaps) == 0 {
+		return member.Behind(0, member.Changes)
+	}
+
+	var minAge time.Duration
+	for _, gap := range gaps {
+		if age := server.Last.At.Sub(csnTime(gap.newestCSN)); age >= minPlausibleAge && age <= maxPlausibleAge {
+			minAge = max(minAge, age)
+		}
+	}
+	return member.MissingChanges(minAge)
 }

@@ -23,6 +23,8 @@ type Cluster struct {
 	Leader *checks.Check
 	// Replication lists the checks whose problems would make "no lag" misleading.
 	Replication []*checks.Check
+	// IsReplicationUnproven is set if the members may be level only because nothing was written since replication stopped.
+	IsReplicationUnproven bool
 }
 
 // Cluster returns a line such as "3 of 3 brokers up, leader svc2, no lag, can lose 1". A single server has none.
@@ -96,7 +98,7 @@ func (s Subject) describeLeader(terms Cluster, service checks.Cluster) string {
 func (s Subject) describeLag(terms Cluster, service checks.Cluster) string {
 	worst := slices.MaxFunc(service.Statuses, func(a, b member.Status) int { return a.Lag.Compare(b.Lag) })
 	if worst.Lag.Amount > 0 {
-		return fmt.Sprintf("%s lags by %s", s.ShortName(worst.Node), worst.Lag)
+		return s.ShortName(worst.Node) + " " + worst.Lag.Predicate()
 	}
 
 	isCurrent := func(status member.Status) bool {
@@ -104,6 +106,9 @@ func (s Subject) describeLag(terms Cluster, service checks.Cluster) string {
 	}
 	if !xslices.All(service.Statuses, isCurrent) || s.HasProblem(terms.Replication...) {
 		return ""
+	}
+	if terms.IsReplicationUnproven {
+		return "no change missing"
 	}
 	return "no lag"
 }

@@ -43,6 +43,8 @@ func (p Presence) String() string {
 type Lag struct {
 	Unit   Unit
 	Amount int64
+	// MinAge is how long [Changes] have been missing at least, or zero if that is unknown.
+	MinAge time.Duration
 }
 
 // A Unit is what a cluster counts its lag in.
@@ -51,7 +53,8 @@ type Unit int
 // Kafka has two units, and a partition that is out of sync outweighs any number of records.
 const (
 	Bytes Unit = iota + 1
-	Milliseconds
+	// Changes are those of LDAP, which does not count them. The amount is 1 if any is missing.
+	Changes
 	Commits
 	Transactions
 	Records
@@ -61,12 +64,34 @@ const (
 // Behind returns a measured lag. A member that was read after its leader may seem to be ahead, and has no lag.
 func Behind(amount int64, unit Unit) Lag { return Lag{Unit: unit, Amount: max(amount, 0)} }
 
+// MissingChanges returns the state of a member that lacks changes; see [Lag.MinAge].
+func MissingChanges(minAge time.Duration) Lag { return Lag{Unit: Changes, Amount: 1, MinAge: minAge} }
+
 // IsMeasured reports whether the lag is known.
 func (l Lag) IsMeasured() bool { return l.Unit != 0 }
 
 // Compare orders the lags of one cluster, from the unmeasured to the worst.
 func (l Lag) Compare(other Lag) int {
-	return cmp.Or(cmp.Compare(l.Unit, other.Unit), cmp.Compare(l.Amount, other.Amount))
+	return cmp.Or(cmp.Compare(l.Unit, other.Unit), cmp.Compare(l.Amount, other.Amount), cmp.Compare(l.MinAge, other.MinAge))
+}
+
+// Heading returns the words that stand above or before the text of [Lag.String].
+func (l Lag) Heading() string {
+	if l.Unit == Changes {
+		return "missing changes"
+	}
+	return "lag"
+}
+
+// Predicate returns the words that follow the name of a member that is behind, such as "lags by 3 GiB".
+func (l Lag) Predicate() string {
+	switch {
+	case l.Unit != Changes:
+		return "lags by " + l.String()
+	case l.MinAge == 0:
+		return "is missing changes"
+	}
+	return "has been missing changes " + l.String()
 }
 
 // String returns a text such as "3 GiB" or "none", or "" if the lag was not measured.
@@ -78,12 +103,11 @@ func (l Lag) String() string {
 	switch l.Unit {
 	case Bytes:
 		return amount.BinarySize(l.Amount).String()
-	case Milliseconds:
-		duration := time.Duration(l.Amount) * time.Millisecond
-		if duration < time.Second {
-			return duration.String()
+	case Changes:
+		if l.MinAge == 0 {
+			return "some"
 		}
-		return amount.Age(duration).String()
+		return "for at least " + amount.Age(l.MinAge).String()
 	case Commits:
 		return english.Count(int(l.Amount), "commit")
 	case Transactions:
