@@ -123,10 +123,16 @@ func findMostTellingSkips(report Report) map[string]*Result {
 
 // drawMembers draws a table with the role, the state and the lag of each member.
 func (p *terminalPage) drawMembers(listed Cluster) {
-	const unknown = "–"
+	const (
+		unknown   = "–"
+		lagColumn = 3
+	)
 
 	rows := [][]string{{"member", "role", "state", "lag"}}
 	for _, status := range listed.statuses {
+		if status.Lag.IsMeasured() {
+			rows[0][lagColumn] = status.Lag.Heading()
+		}
 		rows = append(rows, []string{p.ShortName(status.Node), cmp.Or(status.Role, unknown), status.State(), cmp.Or(status.Lag.String(), unknown)})
 	}
 
