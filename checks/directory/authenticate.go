@@ -14,7 +14,7 @@ const codeUnauthenticatedServer = ldapclient.CodeUnauthenticated
 // endpoint returns the LDAP port of the server. The server of the node localNode is reached through its socket.
 func (s ldapServer) endpoint(localNode string) ldapclient.Server {
 	return ldapclient.Server{
-		Name:          s.Name,
+		Name:          s.host(),
 		Address:       netip.AddrPortFrom(s.Address, s.port()),
 		IsLocal:       s.Name == localNode,
 		IsUnconfirmed: s.Unconfirmed,

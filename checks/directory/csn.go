@@ -164,7 +164,7 @@ func (s *serverState) serverIDs() []string {
 	for _, value := range s.Config.ServerIDs {
 		text, ldapURL, hasURL := strings.Cut(strings.TrimSpace(value), " ")
 		number, err := strconv.ParseUint(text, 0, 16)
-		if err != nil || number > 0xfff || hasURL && !s.matchesHost(ldapURLHost(ldapURL)) {
+		if err != nil || number > 0xfff || hasURL && !s.isAtURL(ldapURL) {
 			continue
 		}
 		if id := fmt.Sprintf("%03x", number); !slices.Contains(ids, id) {

@@ -35,17 +35,6 @@ func (s directorySnapshot) otherMasters(server *serverState) []*serverState {
 	return xslices.Filter(s.masters(), func(master *serverState) bool { return master != server })
 }
 
-// serverAtURL returns the server that an LDAP URL points to, or nil if that is not one of the platform's servers.
-func (s directorySnapshot) serverAtURL(ldapURL string) *serverState {
-	host := ldapURLHost(ldapURL)
-	for _, server := range s.Members {
-		if server.matchesHost(host) {
-			return server
-		}
-	}
-	return nil
-}
-
 // A serverState is everything that the probe read from one LDAP server.
 type serverState struct {
 	ldapServer
@@ -99,6 +88,9 @@ type serverState struct {
 	socketErr error
 	// isVouchedFor is set by the judge of a remote run if only this machine cannot reach the server.
 	isVouchedFor bool
+	// neighbors holds the other typed servers on the same host. sharesHost is also set for one that was not typed.
+	neighbors  []ldapServer
+	sharesHost bool
 }
 
 // newServerStates returns an empty state for each server.

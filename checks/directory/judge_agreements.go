@@ -81,7 +81,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			WithRemedy(remedy)
 		return headline.Mark(finding, "LDAP rejects all changes", "LDAP accepts changes again")
 	case server.isTyped():
-		return syncAgreementsCheck.Pass(d, node, "LDAP on %s is set to replicate from %s", node, english.List(server.providerHosts()))
+		return syncAgreementsCheck.Pass(d, node, "LDAP on %s is set to replicate from %s", node, english.List(server.otherProviders()))
 	case mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:

@@ -154,7 +154,7 @@ func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, p
 		d.isLoginRefused(consumer.Name) == cluster.Yes {
 		return failure
 	}
-	return fault.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)
+	return fault.MarkBroken(failure, consumer.Name, provider.Name, int(provider.port()))
 }
 
 // hasOwnChangesButNoneFrom reports whether an LDAP server (the consumer) holds changes of its own, but none from the

@@ -156,7 +156,7 @@ func (d directoryState) joinCommands(s separation) ([]shell.Command, bool) {
 
 	agreementsWith := func(provider *serverState) []syncAgreement {
 		return xslices.Filter(server.Config.Agreements, func(agreement syncAgreement) bool {
-			return provider.matchesHost(ldapURLHost(agreement.Provider))
+			return provider.isAtURL(agreement.Provider)
 		})
 	}
 	missing := xslices.Filter(providers, func(provider *serverState) bool { return len(agreementsWith(provider)) == 0 })

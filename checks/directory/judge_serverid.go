@@ -25,7 +25,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	case server.Config == nil:
 		return d.unknownForServer(serverIDCheck, server, server.ConfigError)
 	case slices.ContainsFunc(d.masters(), (*serverState).hasUnmatchedServerIDs):
-		const reason = "olcServerID has other host names than --servers"
+		const reason = "olcServerID has other names or ports than --servers"
 		return remoteview.NotChecked(serverIDCheck.Skip(d, node, reason), "LDAP server IDs", reason)
 	}
 

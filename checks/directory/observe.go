@@ -175,7 +175,7 @@ func (p *sessionPool) connectToPort(network checks.Network, server *serverState)
 		return false
 	}
 
-	certificate, err := session.StartWithStartTLS(server.Name, p.roots, server.onFirstResponse)
+	certificate, err := session.StartWithStartTLS(server.host(), p.roots, server.onFirstResponse)
 	server.LDAP.Certificate = certificate
 	if err != nil {
 		server.StartTLSError = err.Error()
@@ -253,7 +253,7 @@ func (p *sessionPool) probeLDAPS(server *serverState, port uint16) {
 	}
 	defer session.Close()
 
-	_, certificate, err := session.HandshakeTLS(server.Name, p.roots)
+	_, certificate, err := session.HandshakeTLS(server.host(), p.roots)
 	server.LDAPS.Certificate = certificate
 	server.LDAPS.setConnectionResult(session.ClassifyConnectionError(err))
 }

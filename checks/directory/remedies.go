@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 )
@@ -68,7 +69,7 @@ var (
 )
 
 func showSyncreplLogRemedy(node string) checks.Remedy {
-	return checks.Fixf("Read the replication log on %s.", node).InspectOn(node, "%s", showSyncreplLogCommand)
+	return checks.Fixf("Read the replication log on %s.", node).InspectOn(remote.HostOf(node), "%s", showSyncreplLogCommand)
 }
 
 // diagnoseLinkRemedy returns the command that shows a server's replication log, and explains its usual errors.

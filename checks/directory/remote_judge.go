@@ -225,7 +225,9 @@ func (r remoteRun) groupStoppedReplication(findings []checks.Finding, check *che
 		} else {
 			evidence = append(evidence, member.Message)
 		}
-		remedy = remedy.InspectOn(member.Target, "%s", showSyncreplLogCommand)
+	}
+	for _, host := range xslices.SortedUnique(xslices.Map(nodes, remote.HostOf)) {
+		remedy = remedy.InspectOn(host, "%s", showSyncreplLogCommand)
 	}
 	remedy = remedy.Then(exportFirstAdvice)
 	if check == syncAgreementsCheck {
@@ -312,15 +314,12 @@ func (r remoteRun) notes() []string {
 		if server.HasOtherSuffixes {
 			notes = xslices.AppendMissing(notes, "of the replicated LDAP suffixes, only "+server.Suffix+" was checked")
 		}
-		untyped = append(untyped, server.providerHosts()...)
+		untyped = append(untyped, server.providerURLs()...)
 	}
 
-	for _, server := range r.Members {
-		untyped = slices.DeleteFunc(untyped, server.matchesHost)
-	}
-	if len(untyped) > 0 {
-		notes = append(notes, "LDAP replicates from "+english.List(xslices.SortedUnique(untyped))+
-			", which --servers does not list, or lists under another name")
+	untyped = slices.DeleteFunc(untyped, func(ldapURL string) bool { return r.serverAtURL(ldapURL) != nil })
+	if names := providerNames(untyped); len(names) > 0 {
+		notes = append(notes, "LDAP replicates from "+english.List(names)+", which --servers does not list, or lists under another name")
 	}
 	return notes
 }

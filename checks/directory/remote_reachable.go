@@ -18,6 +18,7 @@ import (
 
 // interpretForRemoteRun changes the states of the servers whose data means something else from outside the platform.
 func (s directorySnapshot) interpretForRemoteRun() {
+	s.findSharedHosts()
 	for _, server := range s.Members {
 		if server.LDAP.ProbeError.Code == checks.CodeNoAddress {
 			server.LDAP = portResult{Contact: peer.Contact{State: peer.Unreachable, Words: "its name " + remoteview.DoesNotResolve}}
@@ -93,8 +94,8 @@ func (d directoryState) judgeReachableRemotely(server *serverState) checks.Findi
 	}
 
 	certificate := server.LDAP.Certificate
-	if flaw := ldapclient.CertificateFault(certificate, node, d.At); flaw == peer.Expired || flaw == peer.NotYetValid {
-		finding.Notes = []string{fmt.Sprintf("by this machine's clock, the LDAP certificate on %s %s", node, certificate.DescribeFault(d.At, node))}
+	if flaw := ldapclient.CertificateFault(certificate, server.host(), d.At); flaw == peer.Expired || flaw == peer.NotYetValid {
+		finding.Notes = []string{fmt.Sprintf("by this machine's clock, the LDAP certificate on %s %s", node, certificate.DescribeFault(d.At, server.host()))}
 	}
 	return finding
 }
@@ -108,8 +109,8 @@ func reportSilence(check *checks.Check, basis checks.Basis, server *serverState)
 
 func silenceRemedy(server *serverState) checks.Remedy {
 	if !server.Address.IsValid() {
-		return checks.Fixf("Check the spelling of %s, or give the server's IP address.", server.Name)
+		return checks.Fixf("Check the spelling of %s, or give the server's IP address.", server.host())
 	}
 	return checks.Fixf("Check whether slapd runs on %s, and read its log. If it works there, only this machine cannot reach it.", server.Name).
-		InspectOn(server.Name, "pgrep -a slapd\n%s", showLogCommand)
+		InspectOn(server.host(), "pgrep -a slapd\n%s", showLogCommand)
 }

@@ -72,7 +72,7 @@ func failedLoginRemedy(server *serverState) checks.Remedy {
 
 func nameAllServersRemedy(server *serverState) checks.Remedy {
 	remedy := checks.Fixf("Name all LDAP servers with --servers, separated by commas.")
-	if providers := server.providerHosts(); len(providers) > 0 {
+	if providers := server.otherProviders(); len(providers) > 0 {
 		return remedy.Then(checks.Fixf("This one replicates from %s.", providers).Or(nil))
 	}
 	return remedy.Then(checks.Fixf("If there is no other, select only the check directory.reachable."))

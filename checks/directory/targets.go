@@ -3,7 +3,6 @@ package directory
 import (
 	"cmp"
 	"net/netip"
-	"net/url"
 	"strings"
 
 	"carbonio-check/checks"
@@ -56,22 +55,15 @@ func (s ldapServer) isTyped() bool { return s.Port != 0 }
 // port returns the port for plain LDAP and StartTLS.
 func (s ldapServer) port() uint16 { return cmp.Or(s.Port, ldapPort) }
 
-// matchesHost reports whether the host part of an LDAP URL, which is a name or an address, refers to this server.
+// host returns the server's name without the port that it has if another server shares the host.
+func (s ldapServer) host() string { return remote.HostOf(s.Name) }
+
+// matchesHost reports whether the host part of an LDAP URL, which is a name or an address, refers to this server's host.
 func (s ldapServer) matchesHost(host string) bool {
 	if address, err := netip.ParseAddr(host); err == nil {
 		return address == s.Address
 	}
-	return strings.EqualFold(strings.TrimSuffix(host, "."), s.Name)
-}
-
-// ldapURLHost returns the host of the first URL in a space-separated list, or "" if that URL is invalid.
-func ldapURLHost(urls string) string {
-	first, _, _ := strings.Cut(strings.TrimSpace(urls), " ")
-	parsed, err := url.Parse(first)
-	if err != nil {
-		return ""
-	}
-	return parsed.Hostname()
+	return strings.EqualFold(strings.TrimSuffix(host, "."), s.host())
 }
 
 // listLDAPServers returns the platform's LDAP servers, masters first.

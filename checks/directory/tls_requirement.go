@@ -87,9 +87,9 @@ func (d directoryState) tlsClientsOf(server *serverState) []tlsClient {
 		}
 
 		for _, agreement := range consumer.Config.Agreements {
-			if host := ldapURLHost(agreement.Provider); agreement.usesTLS() && server.matchesHost(host) {
+			if agreement.usesTLS() && server.isAtURL(agreement.Provider) {
 				description := checks.Textf("the replication agreement of %s", consumer.Name)
-				clients = append(clients, tlsClient{description, []string{host}})
+				clients = append(clients, tlsClient{description, []string{ldapURLHost(agreement.Provider)}})
 			}
 		}
 	}

@@ -5,7 +5,6 @@ package directory
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
@@ -22,6 +21,7 @@ func (s directorySnapshot) knownMasters() []*serverState {
 // assignTypedRoles marks the typed servers that only copy changes as replicas. A server from which its own provider
 // replicates is meant to be a master, even if it refuses writes.
 func (s directorySnapshot) assignTypedRoles() {
+	s.findSharedHosts()
 	for _, server := range s.Members {
 		if !server.isTyped() || server.Config == nil || server.Config.MultiMaster {
 			continue
@@ -42,13 +42,9 @@ func (s directorySnapshot) providersOf(server *serverState) []*serverState {
 	return xslices.Map(server.Config.Agreements, func(agreement syncAgreement) *serverState { return s.serverAtURL(agreement.Provider) })
 }
 
-// providerHosts returns the other hosts from which the server replicates, as cn=config or cn=monitor names them.
-func (s *serverState) providerHosts() []string {
-	hosts := xslices.Map(s.Last.Links, func(link replicationLink) string { return ldapURLHost(link.Provider) })
-	if s.Config != nil {
-		hosts = xslices.Map(s.Config.Agreements, func(agreement syncAgreement) string { return ldapURLHost(agreement.Provider) })
-	}
-	return slices.DeleteFunc(xslices.SortedUnique(hosts), func(host string) bool { return host == "" || s.matchesHost(host) })
+// otherProviders returns the names of the other servers from which the server replicates.
+func (s *serverState) otherProviders() []string {
+	return providerNames(slices.DeleteFunc(s.providerURLs(), s.isAtURL))
 }
 
 // mayReceiveChanges reports whether a chain of agreements leads from the consumer to the master, or to a server whose
@@ -95,10 +91,9 @@ func (s directorySnapshot) writesWithoutServerID() bool {
 	return !usesIDs
 }
 
-// hasUnmatchedServerIDs reports whether a typed server picks its ID from a list of URLs, none of which has the typed name.
+// hasUnmatchedServerIDs reports whether a typed server picks its ID from a list of URLs, none of which has its typed name.
 func (s *serverState) hasUnmatchedServerIDs() bool {
-	hasURL := func(value string) bool { return strings.Contains(value, "://") }
-	return s.isTyped() && s.Config != nil && len(s.serverIDs()) == 0 && slices.ContainsFunc(s.Config.ServerIDs, hasURL)
+	return s.isTyped() && len(s.serverIDs()) == 0 && len(s.serverIDURLs()) > 0
 }
 
 // mayBePartialCopy reports whether the server may copy only some entries on purpose, which Carbonio's servers never do.
