@@ -40,6 +40,8 @@ type serverState struct {
 	ldapServer
 	LDAP  portResult `json:"ldap"`
 	LDAPS portResult `json:"ldaps"`
+	// HasLDAPSOnly is set in a remote run if the server takes no connection on port 389, but responds on 636.
+	HasLDAPSOnly bool `json:"has_ldaps_only,omitempty"`
 	// StartTLSError is the reason why the connection to port 389 is not encrypted.
 	StartTLSError string `json:"no_starttls,omitempty"`
 	// HasDeployedCertificate is set if port 389 presents the certificate that is deployed on the probing node.
@@ -107,6 +109,9 @@ func (s *serverState) acceptsButDoesNotRespond() bool {
 func (s *serverState) connectionError() checks.ProbeError {
 	if isProbeErrorSet(s.LDAP.ProbeError) {
 		return s.LDAP.ProbeError
+	}
+	if problem := s.describeLDAPS(); problem != "" {
+		return newProbeError("the server " + problem)
 	}
 	if s.LDAP.Contact.State != peer.Open {
 		return newProbeError("the server " + s.LDAP.Contact.String())

@@ -235,8 +235,8 @@ var reachableCheck = &checks.Check{
 			"certificate fail, and an unknown CA warns. Otherwise only an expired certificate warns.",
 		"If localconfig.xml cannot be read, as without root, the result for a refused StartTLS or a wrong name is " +
 			"unknown.",
-		"In a remote run, certificates and response times fail nothing. --servers can change the port, and " +
-			"leaves out LDAPS.",
+		"In a remote run, certificates and response times fail nothing. --servers can change the port, but " +
+			"does not support LDAPS. It recognizes LDAPS on the named port, and on 636 if 389 refuses connections.",
 		"In a remote run, a server that cannot be reached counts as up if cn=monitor on another shows a replication " +
 			"connection to the same name or address. Such a connection can outlast a power cut until TCP notices it.",
 	},

@@ -51,12 +51,10 @@ func observeServers(
 
 	var probes sync.WaitGroup
 	for _, server := range pool.Members {
-		if server.isTyped() {
-			probes.Go(func() { pool.probeTypedPort(ctx, server) })
-			continue
-		}
 		probes.Go(func() { pool.probeLDAP(ctx, server) })
-		probes.Go(func() { pool.probeLDAPS(server, ldapsPort) })
+		if !server.isTyped() {
+			probes.Go(func() { pool.probeLDAPS(server, ldapsPort) })
+		}
 	}
 	probes.Wait()
 
@@ -153,6 +151,7 @@ func (p *sessionPool) dial(network checks.Network, server *serverState, port uin
 // connect opens the server's session and logs in, if that is safe. It reports whether port 389 responds.
 func (p *sessionPool) connect(server *serverState) bool {
 	if !p.connectToPort(p.host.Network, server) {
+		p.lookForLDAPS(server)
 		return false
 	}
 
@@ -209,6 +208,7 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	meter := responsetime.Start(slowServerCtx, p.host.Network, server.bindAnonymously)
 	defer func() { server.ResponseTimes = meter.Finish() }()
 	if !p.connectToPort(meter.Network(), server) {
+		p.lookForLDAPS(server)
 		return
 	}
 	meter.Responded(2) // The StartTLS request, and the handshake of TLS 1.3.

@@ -74,6 +74,9 @@ func (r remoteRun) adaptToRemoteRun(findings []checks.Finding, clusters []checks
 			return slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Check == check })
 		})
 		cause := remoteview.NoAnswer(reachableCheck, r.basis, remote.LDAP, xslices.Map(r.Members, (*serverState).silence))
+		if withLDAPS := r.withOnlyLDAPS(); len(withLDAPS) > 0 {
+			cause = cause.WithRemedy(avoidLDAPSRemedy(withLDAPS[0]))
+		}
 		return remoteview.Unreadable(r.scope, cause, directoryTarget, judged), nil
 	}
 
@@ -104,6 +107,10 @@ func (r remoteRun) responding() []*serverState {
 
 func (r remoteRun) vouchedFor() []*serverState {
 	return xslices.Filter(r.Members, func(server *serverState) bool { return server.isVouchedFor })
+}
+
+func (r remoteRun) withOnlyLDAPS() []*serverState {
+	return xslices.Filter(r.Members, func(server *serverState) bool { return server.speaksOnlyLDAPS() && !server.isVouchedFor })
 }
 
 func (r remoteRun) hasLogin() bool { return r.params.Login.User != "" }
@@ -256,11 +263,15 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 	unknown := func(format string, args ...any) checks.Finding {
 		return csnCheck.Unknown(r.basis, remoteview.GroupTarget, format, args...)
 	}
-	failed, unreadable, vouchedFor := r.failedLogins(), r.unreadable(), r.vouchedFor()
+	withLDAPS, failed, unreadable, vouchedFor := r.withOnlyLDAPS(), r.failedLogins(), r.unreadable(), r.vouchedFor()
 	comparesServers := slices.ContainsFunc(open, func(f checks.Finding) bool { return f.Check != writableCheck && f.Check != databaseSpaceCheck })
 	withLogin := xslices.Filter(open, func(f checks.Finding) bool { return f.Check == canaryCheck || loginTopics[f.Check] != "" })
 
 	switch {
+	case len(withLDAPS) > 0:
+		return unknown("the state of LDAP on %s is unknown, because it %s", withLDAPS[0].Name, withLDAPS[0].describeLDAPS()).
+			WithRemedy(avoidLDAPSRemedy(withLDAPS[0])), true
+
 	case len(failed) > 0:
 		return unknown("the login of logins.directory could not be used on %s", formatNodes(failed)).
 			Got("%s", describeEach(failed, func(server *serverState) string { return server.LoginError.String() })).

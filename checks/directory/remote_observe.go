@@ -4,21 +4,51 @@ package directory
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 )
 
-// probeTypedPort reads the server. If the port ends the connection instead, it tests whether that is an LDAPS port.
-func (p *sessionPool) probeTypedPort(ctx context.Context, server *serverState) {
-	p.probeLDAP(ctx, server)
-
-	if state := server.LDAP.Contact.State; state == peer.HungUp || state == peer.ConnectionBroken {
-		p.probeLDAPS(server, server.port())
+// lookForLDAPS tests whether a typed server whose port has given no LDAP response speaks LDAPS: on that port if it has
+// ended the connection, or on 636 if 389 is closed. With several servers on the host, 636 may be another one's.
+func (p *sessionPool) lookForLDAPS(server *serverState) {
+	if !server.isTyped() {
+		return
 	}
+
+	switch state := server.LDAP.Contact.State; {
+	case state == peer.HungUp || state == peer.ConnectionBroken:
+		p.probeLDAPS(server, server.port())
+	case state == peer.Refused && server.port() == ldapPort && len(neighborsOf(server.ldapServer, p.Members)) == 0:
+		server.HasLDAPSOnly = p.respondsOverLDAPS(server)
+	}
+}
+
+// respondsOverLDAPS reports whether the server responds to a request on port 636. The handshake alone may be a proxy's.
+func (p *sessionPool) respondsOverLDAPS(server *serverState) bool {
+	// A firewall may drop the connection, and the failure of a stopped server must not wait for that.
+	const maxWait = time.Second
+	ctx, cancel := context.WithTimeout(p.connectCtx, maxWait)
+	defer cancel()
+
+	conn, err := p.host.Network.Dial(ctx, "tcp", netip.AddrPortFrom(server.Address, ldapsPort).String())
+	if err != nil {
+		return false
+	}
+	session := ldapclient.NewSession(ctx, conn)
+	defer session.Close()
+	session.UseDeadlineOf(ctx)
+
+	if _, err := session.StartWithTLS(server.host(), p.roots); err != nil {
+		return false
+	}
+	err = session.BindAnonymously()
+	return err == nil || ldapclient.IsRefusal(err)
 }
 
 // connectWithoutTLS opens the server's session after a failed TLS handshake, and reports whether that succeeded. The

@@ -24,8 +24,15 @@ func (s directorySnapshot) interpretForRemoteRun() {
 			server.LDAP = portResult{Contact: peer.Contact{State: peer.Unreachable, Words: "its name " + remoteview.DoesNotResolve}}
 		}
 
+		// The probe tries port 636 of every server in an inventory.
+		if !server.isTyped() && server.couldNotConnect() && server.LDAPS.Certificate != nil {
+			server.HasLDAPSOnly = true
+		}
+
 		if server.isVouchedFor = s.vouchesFor(server); server.isVouchedFor {
 			server.LDAP.ProbeError = newProbeError("this machine cannot reach the server")
+		} else if server.speaksOnlyLDAPS() {
+			server.LDAP.ProbeError = server.connectionError() // It is not down, but unknown.
 		}
 
 		// An access rule hides an attribute without an error.
@@ -42,11 +49,15 @@ func (s directorySnapshot) interpretForRemoteRun() {
 	}
 }
 
+func (s *serverState) couldNotConnect() bool {
+	contact := s.LDAP.Contact
+	return s.isResponding() == cluster.No && (!contact.ReachedHost() || contact.State == peer.Refused)
+}
+
 // vouchesFor reports whether another server has a replication connection to a server to which this machine could not
 // connect. That proves nothing about a server that has accepted the connection, because a hung slapd keeps its old ones.
 func (s directorySnapshot) vouchesFor(server *serverState) bool {
-	contact := server.LDAP.Contact
-	if server.isResponding() != cluster.No || contact.ReachedHost() && contact.State != peer.Refused {
+	if !server.couldNotConnect() {
 		return false
 	}
 
@@ -56,14 +67,29 @@ func (s directorySnapshot) vouchesFor(server *serverState) bool {
 	return slices.ContainsFunc(s.Members, func(other *serverState) bool { return slices.ContainsFunc(other.Last.Links, isLive) })
 }
 
+func (s *serverState) speaksOnlyLDAPS() bool { return s.describeLDAPS() != "" }
+
+// describeLDAPS returns the words that follow the name of a server that has responded only with LDAPS, or "".
+func (s *serverState) describeLDAPS() string {
+	switch {
+	case s.HasLDAPSOnly:
+		return fmt.Sprintf("offers only LDAPS (port %d), which carbonio-check does not support", ldapsPort)
+	case s.isTyped() && s.LDAPS.Certificate != nil:
+		return fmt.Sprintf("expects LDAPS on port %d, which carbonio-check does not support", s.port())
+	}
+	return ""
+}
+
 // silence returns why this machine has no response from the server.
 func (s *serverState) silence() remoteview.Silence {
 	silence := remoteview.NewSilence(s.Name, int(s.port()), s.LDAP.Contact)
 	switch {
 	case !s.Address.IsValid():
 		silence.Problem = remoteview.DoesNotResolve
-	case s.isTyped() && s.LDAPS.Certificate != nil:
-		silence.Problem = fmt.Sprintf("expects TLS from the start on port %d, as LDAPS does", s.port())
+	case s.speaksOnlyLDAPS():
+		silence.Problem, silence.HasAnswered = s.describeLDAPS(), true
+	case s.LDAP.Contact.State == peer.ConnectionBroken:
+		silence.Problem, silence.HasAnswered = fmt.Sprintf("responds on port %d, but not with valid LDAP", s.port()), true
 	case s.isResponding() == cluster.Unknown && !s.isVouchedFor:
 		silence.Problem = fmt.Sprintf("was not queried (%s)", s.LDAP.ProbeError)
 	}
@@ -110,6 +136,9 @@ func reportSilence(check *checks.Check, basis checks.Basis, server *serverState)
 func silenceRemedy(server *serverState) checks.Remedy {
 	if !server.Address.IsValid() {
 		return checks.Fixf("Check the spelling of %s, or give the server's IP address.", server.host())
+	}
+	if server.silence().HasAnswered {
+		return checks.Fixf("Check which program listens on that port, and name slapd's port with --servers HOST:PORT.")
 	}
 	return checks.Fixf("Check whether slapd runs on %s, and read its log. If it works there, only this machine cannot reach it.", server.Name).
 		InspectOn(server.host(), "pgrep -a slapd\n%s", showLogCommand)

@@ -70,6 +70,15 @@ func failedLoginRemedy(server *serverState) checks.Remedy {
 		"of its CA. The server's certificate must be valid now. Or check without logins.directory.")
 }
 
+func avoidLDAPSRemedy(server *serverState) checks.Remedy {
+	remedy := checks.Fixf("Name the port for plain LDAP or StartTLS, usually 389, with --servers HOST:PORT.")
+	if server.HasLDAPSOnly {
+		remedy = checks.Fixf("The check needs plain LDAP or StartTLS, but this machine cannot connect to port 389.")
+	}
+	return remedy.Then(checks.Fixf("If that port is open only on the server, run the check there. If slapd has no such port, add an " +
+		"ldap:// URL to its option -h."))
+}
+
 func nameAllServersRemedy(server *serverState) checks.Remedy {
 	remedy := checks.Fixf("Name all LDAP servers with --servers, separated by commas.")
 	if providers := server.otherProviders(); len(providers) > 0 {

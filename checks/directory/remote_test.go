@@ -1,7 +1,9 @@
 package directory
 
 import (
+	"context"
 	"crypto/tls"
+	"net"
 	"net/netip"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/bubble"
+	"carbonio-check/fixtures/fakeldap"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/platform"
 )
@@ -82,6 +85,38 @@ func TestLinksOfStoppedServerDoNotLackALogin(t *testing.T) {
 		_, findings := env.observeAndJudge(t, generousTimeout)
 		require.Equal(t, checks.Unknown, problemStatuses(findings)["monitor "+secondMaster], checkstest.RenderFindings(findings))
 	})
+}
+
+func TestServerWithLDAPSIsNotDown(t *testing.T) {
+	serveLDAPS := func(server *fakeServer) func(net.Conn) {
+		return fakeldap.Options{TLS: server.tls, Immediate: true}.ServeConn
+	}
+	serveOnlyTLS := func(server *fakeServer) func(net.Conn) {
+		return func(conn net.Conn) { _ = tls.Server(conn, server.tls).HandshakeContext(context.Background()) }
+	}
+
+	for name, test := range map[string]struct {
+		typedPort int
+		address   string
+		serve     func(*fakeServer) func(net.Conn)
+		want      checks.Status
+	}{
+		"typed port":               {6360, "10.0.0.2:6360", serveLDAPS, checks.Unknown},
+		"usual port":               {389, "10.0.0.2:636", serveLDAPS, checks.Unknown},
+		"proxy of a stopped slapd": {389, "10.0.0.2:636", serveOnlyTLS, checks.Fail},
+		"another slapd's port":     {3891, "10.0.0.2:636", serveLDAPS, checks.Fail},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Run(t, func(t *testing.T) {
+				env, _, second := newTypedPair(t)
+				env.scope.Topology.Nodes[1].Port = test.typedPort
+				env.servers[test.address] = test.serve(second)
+
+				_, findings := env.observeAndJudge(t, generousTimeout)
+				require.Equal(t, test.want, problemStatuses(findings)["reachable "+secondMaster], checkstest.RenderFindings(findings))
+			})
+		})
+	}
 }
 
 func TestOpenLinkDoesNotVouchForHungServer(t *testing.T) {

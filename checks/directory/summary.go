@@ -38,6 +38,9 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 	switch {
 	case server.isVouchedFor:
 		return status
+	case server.speaksOnlyLDAPS():
+		status.Detail = "up, with LDAPS"
+		return status
 	case server.isResponding() != cluster.Yes:
 		status.Presence = summary.PresenceAfter(server.LDAP.Contact)
 		return status

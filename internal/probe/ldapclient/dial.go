@@ -62,7 +62,7 @@ func DialAuthenticated(ctx context.Context, host checks.Host, server Server) (*S
 	session := NewSession(ctx, conn)
 	session.UseDeadlineOf(ctx)
 	if server.UsesLDAPS {
-		proof.Certificate, err = session.startWithTLS(server.Name, roots)
+		proof.Certificate, err = session.StartWithTLS(server.Name, roots)
 	} else {
 		proof.Certificate, err = session.StartWithStartTLS(server.Name, roots, nil)
 	}

@@ -163,8 +163,8 @@ func (s *Session) StartWithStartTLS(
 	return certificate, err
 }
 
-// startWithTLS completes the TLS handshake, starts the library's client and returns the server's certificate.
-func (s *Session) startWithTLS(serverName string, roots *x509.CertPool) (*peer.Certificate, error) {
+// StartWithTLS completes the TLS handshake, starts the library's client and returns the server's certificate.
+func (s *Session) StartWithTLS(serverName string, roots *x509.CertPool) (*peer.Certificate, error) {
 	conn, certificate, err := s.HandshakeTLS(serverName, roots)
 	if err == nil {
 		s.startClient(conn, true)
