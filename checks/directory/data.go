@@ -38,6 +38,9 @@ func (s directorySnapshot) otherMasters(server *serverState) []*serverState {
 // A serverState is everything that the probe read from one LDAP server.
 type serverState struct {
 	ldapServer
+	// Aliases holds the other typed servers that have turned out to be this slapd.
+	Aliases []string `json:"aliases,omitempty"`
+
 	LDAP  portResult `json:"ldap"`
 	LDAPS portResult `json:"ldaps"`
 	// HasLDAPSOnly is set in a remote run if the server takes no connection on port 389, but responds on 636.

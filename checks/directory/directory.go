@@ -411,6 +411,9 @@ var csnCheck = &checks.Check{
 			"longer than is shown. The dates are by the clock of the master that made the change, and an age is wrong by as " +
 			"much as that clock differs from the checking machine's.",
 		"With --servers, only one suffix is compared: the empty one, or else the first in alphabetical order that has a contextCSN.",
+		"One slapd that --servers names by two addresses or ports counts once if cn=monitor shows its connections, which " +
+			"usually needs a login, or if they are localhost and another address of this machine with one port. Otherwise it is " +
+			"compared with itself.",
 	},
 }
 

@@ -63,6 +63,7 @@ func observeServers(
 			server.Descriptors = readDescriptorUsage(ctx, host, server.ldapServer)
 		}
 	}
+	pool.mergeAliases()
 	pool.assignTypedRoles()
 	pool.countAccountsUnlessOneDirectory(ctx)
 	pool.rereadUntilConverged(ctx)

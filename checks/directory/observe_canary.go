@@ -78,6 +78,7 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 		}
 	})
 
+	pool.mergeAliases()
 	pool.assignTypedRoles()
 	masters := pool.masters()
 	writes := make([]canaryWrite, len(masters))

@@ -146,7 +146,7 @@ func observeContents(
 	loginCtx, cancelLogin := checks.WithTimeFraction(ctx, 0.5)
 	defer cancelLogin()
 
-	comparer := contentsComparer{masters: pool.Members}
+	var comparer contentsComparer
 	comparer.Masters = make([]masterContents, len(pool.Members))
 	forEachConcurrently(pool.Members, func(i int, master *serverState) {
 		result := &comparer.Masters[i]
@@ -162,6 +162,8 @@ func observeContents(
 		}
 	})
 
+	pool.mergeAliases()
+	comparer.masters = pool.Members
 	comparer.Connections = pool.connectionsOfRemoteRun()
 	if _, failed := comparer.findMaster(masterContents.hasLoginError); !failed && comparer.keepKnownMasters() {
 		comparer.compare(ctx, time.Now().Add(-target.Ask.MinAge))

@@ -278,7 +278,7 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 			WithRemedy(failedLoginRemedy(failed[0])), true
 
 	case r.isLoneTypedServer() && comparesServers:
-		return unknown("LDAP replication cannot be checked, because --servers names only %s", r.Members[0].Name).
+		return unknown("LDAP replication cannot be checked, because --servers names only %s", r.Members[0].nameWithAliases()).
 			WithRemedy(nameAllServersRemedy(r.Members[0])), true
 
 	case len(unreadable) > 0:
@@ -314,6 +314,13 @@ func (s *serverState) describeUnreadableCSNs() string {
 	return s.Last.CSNError.String()
 }
 
+func (s *serverState) nameWithAliases() string {
+	if len(s.Aliases) == 0 {
+		return s.Name
+	}
+	return "one slapd as " + english.List(append([]string{s.Name}, s.Aliases...))
+}
+
 // notes returns what the reader of a verdict should know about its basis.
 func (r remoteRun) notes() []string {
 	var notes, untyped []string
@@ -322,6 +329,9 @@ func (r remoteRun) notes() []string {
 	}
 
 	for _, server := range xslices.Filter(r.Members, (*serverState).isTyped) {
+		if len(server.Aliases) > 0 {
+			notes = append(notes, "--servers names "+server.nameWithAliases())
+		}
 		if server.HasOtherSuffixes {
 			notes = xslices.AppendMissing(notes, "of the replicated LDAP suffixes, only "+server.Suffix+" was checked")
 		}

@@ -83,11 +83,12 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 		snapshot.interpretForRemoteRun()
 	}
 
+	isLoneTypedServer := remote.HasTypedServers(scope) && len(snapshot.Members) == 1
 	return directoryState{
 		serversResult:     result,
 		directorySnapshot: snapshot,
 		scope:             scope,
-		knowsAllServers:   knowsAllServers(scope, slices.ContainsFunc(snapshot.Members, (*serverState).mayReplicate)),
+		knowsAllServers:   !isLoneTypedServer && knowsAllServers(scope, slices.ContainsFunc(snapshot.Members, (*serverState).mayReplicate)),
 	}
 }
 

@@ -93,6 +93,9 @@ func (s *Session) UseDeadlineOf(ctx context.Context) {
 // would end the session.
 func (s *Session) ClearDeadline() { _ = s.socket.SetDeadline(time.Time{}) }
 
+// LocalAddress returns this machine's end of the connection, as "ADDRESS:PORT".
+func (s *Session) LocalAddress() string { return s.socket.LocalAddr().String() }
+
 // Close ends the session.
 func (s *Session) Close() {
 	s.stopContextWatch()
