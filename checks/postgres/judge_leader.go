@@ -105,8 +105,9 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	}
 	isCutOff := c.isCutOffWithoutDCS(possibleLeaders)
 	// If not all database nodes are known, the leader may be one that was not probed.
-	mayHaveOtherMembers := !knowsAllDatabaseNodes(c.scope) || lacksMemberList(c.scope) && !c.followsDemotedLeader()
-	if mayHaveOtherMembers || !xslices.All(possibleLeaders, c.hasLeftCluster) && !isCutOff {
+	knowsAllMembers := knowsAllDatabaseNodes(c.scope) && !lacksMemberList(c.scope)
+	isConfirmed := knowsAllMembers && (xslices.All(possibleLeaders, c.hasLeftCluster) || isCutOff) || c.followsDemotedLeader()
+	if !isConfirmed {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))

@@ -30,7 +30,11 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	}
 	// This check depends on the check postgres.agreement, which reports why a replica returned no status.
 	if replica.lacksStatus() {
-		return replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node)
+		finding := replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node)
+		if replica.IsPostgresPort {
+			return finding.CausedBy(memberListAgreementCheck.Ref(node))
+		}
+		return finding
 	}
 	if replica.latestStatus().isInTransition() {
 		return warnOfReplicaInTransition(replica)

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -147,6 +148,7 @@ func TestLoginTransports(t *testing.T) {
 			}
 
 			require.Contains(t, got.UnverifiedReason, test.wantReason)
+			require.NotContains(t, got.UnverifiedReason, "(localhost)")
 			require.Zero(t, got.Version)
 			require.Zero(t, logins.Load(), "the login was sent")
 		})
@@ -245,4 +247,20 @@ func TestRefusal(t *testing.T) {
 	require.Equal(t, sqlStateTooManyConnections, got.Refusal.Code)
 	require.True(t, strings.HasPrefix(got.Refusal.Message, "sorry, too many"))
 	require.Less(t, len(got.Refusal.Message), 1100)
+}
+
+// Over plain TCP, a failure is an error of the probe. It must not name the library's placeholder either.
+func TestLoginErrorHasNoPlaceholderAddress(t *testing.T) {
+	hangUp := func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		return client, server.Close()
+	}
+	failToDial := func(context.Context, string, string) (net.Conn, error) { return nil, syscall.EMFILE }
+
+	for _, network := range []checkstest.FakeNetwork{{DialFunc: hangUp}, {DialFunc: failToDial}} {
+		transport := loginTransport{network: network, protocol: "tcp", address: "192.0.2.1:5433"}
+		_, err := transport.logInAndQuery(t.Context(), "monitor", "")
+		require.Error(t, err)
+		require.NotRegexp(t, `127\.0\.0\.1|localhost|monitor`, err.Error())
+	}
 }

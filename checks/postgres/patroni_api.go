@@ -22,7 +22,7 @@ type memberStatus struct {
 	Timeline      int          `json:"timeline,omitempty"`
 	WAL           walPositions `json:"xlog"`
 	Replication   []walSender  `json:"replication,omitempty"`
-	// ReplicationState is "streaming" on a replica that receives WAL. Patroni reports it since version 3.0.4.
+	// ReplicationState is "streaming" or "in archive recovery" on a replica that receives WAL. Patroni reports it since version 3.0.4.
 	ReplicationState string `json:"replication_state,omitempty"`
 	// Unlocked is set if the member knows of no holder of the leader lock.
 	Unlocked       bool `json:"cluster_unlocked,omitempty"`

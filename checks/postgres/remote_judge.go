@@ -100,8 +100,8 @@ func (c clusterState) explainMissingPatroni(finding checks.Finding, servers []cl
 	if !remote.HasTypedServers(c.scope) {
 		return finding.WithRemedy(showPatroniStatusRemedy(server.Node()))
 	}
-	return finding.WithRemedy(checks.Fixf("If PostgreSQL runs without Patroni, run \"carbonio-check postgres\" on the server itself. " +
-		"Otherwise check that Patroni is running, and name the port of its REST API with --servers HOST:PORT."))
+	return finding.WithRemedy(checks.Fixf("For a Carbonio platform without Patroni, run \"carbonio-check postgres\" on the server itself. " +
+		"If there is a Patroni, check that it is running, and name the port of its REST API with --servers HOST:PORT."))
 }
 
 func (c clusterState) silenceOf(member clusterMember) remoteview.Silence {
@@ -136,6 +136,8 @@ func (c clusterState) judgeSilentServer(check *checks.Check, member clusterMembe
 
 	var failure checks.Finding
 	switch {
+	case member.IsPostgresPort:
+		return c.explainMissingPatroni(check.Unknown(c.provenance, node, "%s", silence), []clusterMember{member})
 	case member.isLost:
 		failure = check.Fail(c.provenance, node, "%s is missing from Patroni's member list", node).
 			Got("%s, and Patroni lists only %s", silence, listNames(c.listReporter().Cluster.sortedMemberNames()))
@@ -234,9 +236,9 @@ func (c clusterState) mayHaveStoppedWithoutDCS() bool {
 
 // reportNoWritableServer returns the finding of postgres.tolerance that states the observed effect of a lost DCS.
 func (c clusterState) reportNoWritableServer() checks.Finding {
-	unseen := "name all members in --servers to see whether another one does"
+	unseen := "if the cluster has other members, name them in --servers"
 	if possibleLeaders := c.groupByLeadership().Unseen; len(possibleLeaders) > 0 {
-		unseen = "it is unknown whether " + formatNodes(possibleLeaders) + " can"
+		unseen = "the role of " + formatNodes(possibleLeaders) + " is unknown"
 	}
 
 	finding := failureToleranceCheck.Fail(c.provenance, clusterTarget, "no leader was found, and no server was seen to accept writes; %s", unseen).

@@ -6,6 +6,9 @@ package postgres
 import (
 	"slices"
 
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -96,17 +99,21 @@ func (c clusterState) entryOf(member clusterMember) listedMember {
 	return c.listReporter().findListedMember(member.Target)
 }
 
-// followsDemotedLeader reports whether the replication shows that there is no leader, although the member list is unknown. A leader
-// that loses the DCS restarts as a replica, and the others go on streaming from it. They would leave it for a new leader. So each
-// running member must stream from another one, or else have followers and receive no WAL itself.
+// followsDemotedLeader reports whether the replication shows a remote run that there is no leader, even among the members that it
+// does not know. A leader that loses the DCS restarts as a replica, and the others go on streaming from it. They would leave it for
+// a new leader. So each member must be that former leader, stream from another member, or be stopped.
 func (c clusterState) followsDemotedLeader() bool {
 	isDemoted := func(m clusterMember) bool {
 		status := m.latestStatus()
-		return c.hasLostDCS(m) && len(status.Replication) > 0 && status.ReplicationState != stateStreaming && c.replicationState(m) == ""
+		receivesWAL := status.ReplicationState != "" || c.replicationState(m) != ""
+		return c.hasLostDCS(m) && c.isLeader(m) == cluster.No && len(status.Replication) > 0 && !receivesWAL
 	}
-	isAccountedFor := func(m clusterMember) bool { return isDemoted(m) || c.replicationState(m) != "" || m.isPostgresDown() }
+	isAccountedFor := func(m clusterMember) bool {
+		isStopped := m.isPostgresDown() || m.Contact.State == peer.Refused && !m.hasOnlyPostgres()
+		return isDemoted(m) || c.replicationState(m) != "" || isStopped
+	}
 
-	return c.hasMemberWith(isDemoted) && xslices.All(c.Members, isAccountedFor) && !c.isFailsafeActive()
+	return remote.IsRun(c.scope) && c.hasMemberWith(isDemoted) && xslices.All(c.Members, isAccountedFor) && !c.isFailsafeActive()
 }
 
 // listedReplicationState returns "streaming" if the replica's sender is out of reach, and the member list shows no lost
