@@ -60,9 +60,9 @@ func (p *htmlPage) ToleranceCell(cluster Cluster) tableCell {
 		return tableCell{"unknown", "may have stopped"}
 	case cluster.Spare < 0:
 		return tableCell{"fail", "has stopped"}
-	case cluster.Spare == 0:
+	case cluster.Spare == 0 && len(cluster.Unseen) == 0:
 		return tableCell{"", "no redundancy"}
-	case slices.ContainsFunc(p.Findings, contradicts):
+	case cluster.Spare == 0, slices.ContainsFunc(p.Findings, contradicts):
 		return tableCell{"unknown", "redundancy not confirmed"}
 	}
 	return tableCell{"pass", fmt.Sprintf("can lose %d", cluster.Spare)}

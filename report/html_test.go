@@ -324,6 +324,30 @@ func TestHTMLClusterTableSaysWhatItCounts(t *testing.T) {
 	assert.Contains(t, table, "ready if it can vote or take over")
 }
 
+func TestHTMLClusterTableDrawsNothingFromUnknownMembers(t *testing.T) {
+	report := clusteredReport()
+	report.Platform.Clusters = report.Platform.Clusters[:1]
+	report.Platform.Clusters[0].Unseen = []string{fqdn("svc3")}
+
+	table := htmlBetween(t, htmlBody(t, report), `class="clusters"`, "</div>")
+	assert.Contains(t, table, "2 of 3 ready, 1 unknown, ")
+	assert.NotContains(t, table, "no redundancy")
+}
+
+func TestHTMLClusterTableCallsNoGapBetweenChangesALag(t *testing.T) {
+	report := clusteredReport()
+	report.Findings = append(report.Findings, Result{
+		Check:    "directory.csn",
+		Target:   fqdn("svc2"),
+		Status:   checks.Pass,
+		Measured: map[string]float64{"directory_lag_seconds": 0.41},
+	})
+
+	table := htmlBetween(t, htmlBody(t, report), `class="clusters"`, "</div>")
+	assert.Contains(t, table, "3 GiB behind")
+	assert.NotContains(t, table, "410 ms")
+}
+
 // Passes are counted instead of listed, so that the page of a large platform opens quickly.
 func TestSlowHTMLStaysSmall(t *testing.T) {
 	fixture := scenario{run: newRun(platformNodes...)}

@@ -64,7 +64,7 @@ type nodeMetricColumn struct {
 var nodeMetricColumns = []nodeMetricColumn{
 	{"Clock", clockOffsetMetric, func(a, b float64) bool { return math.Abs(a) > math.Abs(b) }},
 	{"Free space", "storage_free_ratio", func(a, b float64) bool { return a < b }},
-	{"Certificate", "certificate_remaining_seconds", func(a, b float64) bool { return a < b }},
+	{"Certificate or chain", "certificate_remaining_seconds", func(a, b float64) bool { return a < b }},
 	{"Deferred mail", "mail_deferred_messages", func(a, b float64) bool { return a > b }},
 }
 
@@ -107,8 +107,9 @@ func (s *nodeAndPathIndex) addMeasurements(result Result) {
 			}
 		}
 
+		// LDAP's metric in seconds is the distance between two changes, not a time for which a server has been behind.
 		member := moduleAndNodeKey{result.Subject(), result.Target}
-		if strings.Contains(metric, "_lag_") && value > s.replicationLags[member].value {
+		if strings.HasSuffix(metric, "_lag_bytes") && value > s.replicationLags[member].value {
 			s.replicationLags[member] = replicationLag{metric, value}
 		}
 	}
