@@ -103,10 +103,9 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	if len(possibleLeaders) == len(c.Members) {
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
-	isCutOff := c.isCutOffWithoutDCS(possibleLeaders)
 	// If not all database nodes are known, the leader may be one that was not probed.
 	knowsAllMembers := knowsAllDatabaseNodes(c.scope) && !lacksMemberList(c.scope)
-	isConfirmed := knowsAllMembers && (xslices.All(possibleLeaders, c.hasLeftCluster) || isCutOff) || c.followsDemotedLeader()
+	isConfirmed := knowsAllMembers && xslices.All(possibleLeaders, c.hasLeftCluster) || c.followsDemotedLeader()
 	if !isConfirmed {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
@@ -114,10 +113,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	}
 
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "the PostgreSQL cluster has no leader%s", c.missingStatusSuffix())
-	switch {
-	case isCutOff:
-		finding.Message = checks.Textf("PostgreSQL has no reachable leader, so no reachable node accepts writes%s", c.missingStatusSuffix())
-	case c.hasMemberWith(c.hasLostDCS):
+	if c.hasMemberWith(c.hasLostDCS) {
 		finding.Message = checks.Textf("the PostgreSQL cluster has no leader, so no node accepts writes%s", c.missingStatusSuffix())
 	}
 	finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
@@ -149,20 +145,9 @@ func (c clusterState) hasLockMovedMeanwhile() bool {
 // hasLeftCluster reports whether a member responds on neither port, and its session in Consul has expired. It then has no
 // leader lock, without which HAProxy sends it no client. Failsafe mode needs no lock.
 func (c clusterState) hasLeftCluster(member clusterMember) bool {
+	isSilent := member.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, member.PostgresContact.State)
 	isLockFree := xslices.All(c.membersThatListedCluster(), func(reporter clusterMember) bool { return reporter.Cluster.lockHolder() == "" })
-	return member.isUnreachable() && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
-}
-
-// isCutOffWithoutDCS reports whether a node of the platform reaches none of the possible leaders, while every other member has been
-// without the DCS for longer than a lock lasts. That is how the loss of most service nodes looks. If only this node is cut off,
-// the view of any other node refutes the outage. The path from a remote machine says nothing about the cluster.
-func (c clusterState) isCutOffWithoutDCS(possibleLeaders []clusterMember) bool {
-	hasOutlastedLock := func(member clusterMember) bool {
-		sinceContact, _ := member.timeSinceDCSContact()
-		return sinceContact > c.lockTTL()
-	}
-	return len(possibleLeaders) > 0 && xslices.All(possibleLeaders, clusterMember.isUnreachable) &&
-		xslices.All(c.filterMembers(clusterMember.hasStatus), hasOutlastedLock) && !c.isFailsafeActive() && !remote.IsRun(c.scope)
+	return isSilent && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold

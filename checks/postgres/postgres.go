@@ -321,7 +321,7 @@ var leaderCheck = &checks.Check{
 	Limits: []string{
 		"Without its DCS, Patroni lists no members. With --servers, a missing leader is then an outage only if you have named " +
 			"the former leader, and every other server that you have named still streams from it or is stopped.",
-		"A node that has lost both Consul and the leader reports an outage, although a leader may serve the nodes beyond its reach.",
+		"On a node that has lost both Consul and the leader, the result is unknown, because a leader may serve the nodes beyond its reach.",
 		"With --servers, a standby cluster is a warning. That its leader has stopped streaming shows only since Patroni 3.0.4, " +
 			"and its lag behind the primary cluster is not measured.",
 	},

@@ -49,11 +49,6 @@ func (m clusterMember) hasSQLData() bool { return m.sql.Version > 0 }
 // hasResponded reports whether Patroni returned the member's status or its list of the cluster.
 func (m clusterMember) hasResponded() bool { return m.Status != nil || m.Cluster != nil }
 
-// isUnreachable reports whether neither Patroni nor PostgreSQL was reached.
-func (m clusterMember) isUnreachable() bool {
-	return m.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, m.PostgresContact.State)
-}
-
 // hasOnlyPostgres reports whether PostgreSQL has answered, but Patroni has returned no status.
 func (m clusterMember) hasOnlyPostgres() bool {
 	return m.lacksStatus() && (m.PostgresContact.State == peer.Open || m.IsPostgresPort)
