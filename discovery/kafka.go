@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks/kafka"
+	"carbonio-check/internal/read/kraftvoters"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -19,7 +19,7 @@ const (
 	zooKeeperConfigPath = "/opt/zookeeper/conf/zoo.cfg"
 
 	kafkaRolesKey  = "process.roles"
-	kafkaVotersKey = "controller.quorum.voters"
+	kafkaVotersKey = kraftvoters.ConfigKey
 
 	// maxBrokers limits the nodes that one list of brokers adds. Carbonio has three.
 	maxBrokers = 64
@@ -81,6 +81,11 @@ func (d *discoverer) concludeKafka(ctx context.Context, config properties, reply
 		d.addBrokers(ctx, config.brokersAmongVoters())
 	}
 	d.addBrokers(ctx, reply.LiveHosts)
+
+	fencedWithReplicas := maps.Clone(reply.FencedHosts)
+	maps.DeleteFunc(fencedWithReplicas, func(id int32, _ string) bool { return !slices.Contains(reply.AssignedIDs, id) })
+	d.addBrokers(ctx, fencedWithReplicas)
+
 	if len(d.nodes.with(platform.ComponentKafka)) == 0 {
 		return
 	}
@@ -146,18 +151,14 @@ func parseProperties(content string) properties {
 }
 
 // brokersAmongVoters returns the hosts of the KRaft voters by ID, if the voters are brokers too, as in Carbonio.
-// The voters have the form "1@svc1.example.com:9093,2@…".
 func (p properties) brokersAmongVoters() map[int32]string {
 	if roles := p[kafkaRolesKey]; !strings.Contains(roles, "broker") || !strings.Contains(roles, "controller") {
 		return nil
 	}
 
 	hostByID := map[int32]string{}
-	for voter := range strings.SplitSeq(p[kafkaVotersKey], ",") {
-		idText, address, _ := strings.Cut(strings.TrimSpace(voter), "@")
-		if id, err := strconv.ParseInt(idText, 10, 32); err == nil {
-			hostByID[int32(id)], _, _ = net.SplitHostPort(address) // An empty host becomes a gap.
-		}
+	for _, voter := range kraftvoters.Parse(p[kafkaVotersKey]) {
+		hostByID[voter.ID] = voter.Host // An empty host becomes a gap.
 	}
 	return hostByID
 }

@@ -2,12 +2,14 @@ package kafka
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
 )
 
@@ -17,15 +19,21 @@ type brokerParams struct {
 	ID string `json:"id,omitempty"`
 	// mayBeAlias is set for a typed server that the cluster lists under another name, if at all.
 	mayBeAlias bool
+	// isTyped is set for a server that the user has named with --servers.
+	isTyped bool
 }
 
 // brokerData is one broker's description of itself and of its cluster.
 type brokerData struct {
 	// Contact is the connection failure, such as a refusal or a timeout, if the broker returned no metadata.
-	// All other fields except RequiredSecurity and ResponseTimes are then empty.
+	// The fields from ClusterID on are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// RequiredSecurity is ["TLS"], or "SASL" followed by the mechanisms, if the port rejects plain connections.
 	RequiredSecurity []string `json:"requires,omitempty"`
+	// IsController is set if the port is the listener of a KRaft controller.
+	IsController bool `json:"is_controller,omitempty"`
+	// IsTooLarge is set if the cluster's metadata exceeds the probe's limits.
+	IsTooLarge bool `json:"is_too_large,omitempty"`
 	// ResponseTimes is empty if the broker did not respond, and in observations of 0.4.0 and earlier.
 	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 
@@ -35,8 +43,15 @@ type brokerData struct {
 	ID int32 `json:"id,omitempty"`
 	// Roles is the value of process.roles, which is set only with KRaft.
 	Roles string `json:"roles,omitempty"`
+	// Listeners holds the broker's own settings for its listeners. They tell two brokers with one ID from two addresses of
+	// one broker. They are kept only for a typed server.
+	Listeners string `json:"listeners,omitempty"`
 	// LiveBrokers holds the brokers that this broker considers alive.
 	LiveBrokers []brokerEndpoint `json:"brokers,omitempty"`
+	// FencedBrokers holds the brokers that are registered but not alive. Kafka lists them since 4.0, and KnowsFencedBrokers
+	// is then set.
+	FencedBrokers      []brokerEndpoint `json:"fenced_brokers,omitempty"`
+	KnowsFencedBrokers bool             `json:"knows_fenced_brokers,omitempty"`
 	// Controller is the controller's ID in a cluster that uses ZooKeeper. With KRaft it is the ID of a random broker
 	// (see Kafka's KRaftMetadataCache), and the real controller is the leader in Quorum.
 	Controller int32 `json:"controller,omitempty"`
@@ -66,6 +81,8 @@ type brokerData struct {
 	QuorumError *checks.ProbeError `json:"quorum_unseen,omitempty"`
 	// ControllerUnreachable is set if the broker forwarded the quorum request to the controller and got no response.
 	ControllerUnreachable bool `json:"lost,omitempty"`
+	// VoterEndpoints is empty in observations of 0.8.0 and earlier.
+	VoterEndpoints []voterEndpoint `json:"voter_endpoints,omitempty"`
 
 	// ResolvedAddresses holds the addresses that the broker's advertised name has on the probing node.
 	ResolvedAddresses []string           `json:"resolved,omitempty"`
@@ -77,6 +94,18 @@ type brokerEndpoint struct {
 	ID   int32  `json:"id"`
 	Host string `json:"host"`
 	Port int32  `json:"port"`
+}
+
+// A voterEndpoint is the address at which the brokers reach a KRaft voter.
+type voterEndpoint struct {
+	// ID is below -1 for a controller that the broker's configuration lists without an ID.
+	ID   int32  `json:"id"`
+	Host string `json:"host"`
+	Port int32  `json:"port"`
+	// Addresses holds what Host resolves to on the probing node. It is empty for a voter that is a registered broker.
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+	// Contact is the result of a request to the first address. The probe sends one only if no controller has answered.
+	Contact peer.Contact `json:"contact,omitzero"`
 }
 
 type topicMetadata struct {
@@ -126,9 +155,22 @@ type quorumVoter struct {
 
 func (b brokerData) usesKRaft() bool { return b.Roles != "" }
 
+// isVoter reports whether the broker is also a controller.
+func (b brokerData) isVoter() bool { return strings.Contains(b.Roles, controllerRole) }
+
+// hasID returns a function that reports whether an endpoint is that of the given broker.
+func hasID(id int32) func(brokerEndpoint) bool {
+	return func(endpoint brokerEndpoint) bool { return endpoint.ID == id }
+}
+
+// server returns the endpoint in the spelling of --servers. Its host is empty if it is invalid.
+func (e brokerEndpoint) server() remote.Server {
+	return remote.Server{Host: remote.NormalizeHost(e.Host), Port: int(e.Port)}
+}
+
 // listsBroker reports whether the broker considers the broker with the given ID alive.
 func (b brokerData) listsBroker(id int32) bool {
-	return slices.ContainsFunc(b.LiveBrokers, func(endpoint brokerEndpoint) bool { return endpoint.ID == id })
+	return slices.ContainsFunc(b.LiveBrokers, hasID(id))
 }
 
 // listsTopic reports whether the broker's metadata includes the topic.
@@ -150,7 +192,7 @@ func (b brokerData) advertisedEndpoint(target checks.Target[brokerParams]) *brok
 		case target.Ask.ID != "":
 			return strconv.Itoa(int(endpoint.ID)) == target.Ask.ID
 		}
-		return strings.EqualFold(endpoint.Host, target.Node)
+		return strings.EqualFold(endpoint.Host, target.Node) || endpoint.server().String() == target.Node
 	})
 	if i < 0 {
 		return nil

@@ -24,6 +24,9 @@ type Membership struct {
 	LiveHosts map[int32]string
 	// LivePorts holds their advertised ports.
 	LivePorts map[int32]int32
+	// FencedHosts and FencedPorts hold the same for the registered brokers that do not run. Kafka lists them since 4.0.
+	FencedHosts map[int32]string
+	FencedPorts map[int32]int32
 	// AssignedIDs lists the brokers to which a partition is assigned, whether they run or not.
 	AssignedIDs []int32
 }
@@ -52,11 +55,8 @@ func ReadMembership(
 		return Membership{}, err
 	}
 
-	membership := Membership{LiveHosts: map[int32]string{}, LivePorts: map[int32]int32{}}
-	for _, broker := range metadata.LiveBrokers {
-		membership.LiveHosts[broker.ID] = broker.Host
-		membership.LivePorts[broker.ID] = broker.Port
-	}
+	var membership Membership
+	membership.LiveHosts, membership.LivePorts = splitEndpoints(metadata.LiveBrokers)
 	for _, topic := range metadata.Topics {
 		for _, partition := range topic.Partitions {
 			membership.AssignedIDs = append(membership.AssignedIDs, partition.Replicas...)
@@ -67,11 +67,26 @@ func ReadMembership(
 	// The request names every broker, and the broker answers only for itself. The error is ignored, because an
 	// authorizer may hide the configuration, and the metadata is useful without it.
 	ids := xslices.Map(slices.Sorted(maps.Keys(membership.LiveHosts)), func(id int32) string { return strconv.Itoa(int(id)) })
-	configs, _ := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, configKeys)()
+	waitForConfigs := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, configKeys)
+	receiveFencedBrokers := metadata.requestFencedBrokers(client)
+
+	configs, _ := waitForConfigs()
 	for _, id := range ids {
 		if config, found := configs[id]; found {
 			membership.Config = config
 		}
 	}
+
+	receiveFencedBrokers()
+	membership.FencedHosts, membership.FencedPorts = splitEndpoints(metadata.FencedBrokers)
 	return membership, nil
+}
+
+// splitEndpoints returns the hosts and the ports by broker ID.
+func splitEndpoints(endpoints []brokerEndpoint) (hosts map[int32]string, ports map[int32]int32) {
+	hosts, ports = map[int32]string{}, map[int32]int32{}
+	for _, endpoint := range endpoints {
+		hosts[endpoint.ID], ports[endpoint.ID] = endpoint.Host, endpoint.Port
+	}
+	return hosts, ports
 }

@@ -20,3 +20,13 @@ func failoverNeeds() failover.Needs {
 		Shared: []checks.FindingRef{controllerCheck.Ref(clusterTarget), quorumCheck.Ref(clusterTarget)},
 	}
 }
+
+// failoverNeeds leaves out the quorum and its port if the controllers are separate, because they are a service of their own.
+func (c clusterState) failoverNeeds() failover.Needs {
+	needs := failoverNeeds()
+	if c.hasSeparateControllers() {
+		needs.Ports = []int{brokerPort}
+		needs.Shared = []checks.FindingRef{controllerCheck.Ref(clusterTarget)}
+	}
+	return needs
+}

@@ -145,6 +145,7 @@ func TestHostileBrokers(t *testing.T) {
 			c.Write([]byte{0, 0, 0, 4, 0, 0, 0, 9})
 			drain(c)
 		}, "it responded to request 9"},
+		"too large":     {replyInOrder(healthy[0], make([]byte, maxResponseBytes)), `"is_too_large":true`},
 		"garbled":       {replyInOrder([]byte("SSH-2.0-OpenSSH_9.6")), "malformed"},
 		"garbled later": {replyInOrder(healthy[0], endless), "malformed"},
 		"nothing in it": {replyInOrder(healthy[0], nil), `"state":"hung-up"`},

@@ -1,6 +1,8 @@
 package kafka
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/remoteview"
@@ -36,12 +38,18 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 
 		if state.knowsAllBrokers() {
 			clusters = append(clusters, services...)
+			if state.hasSeparateControllers() {
+				clusters = append(clusters, state.controllerToleranceCluster())
+			}
 			spare, _ := cluster.FailureTolerance(services[0])
-			worksFromSomeNode = worksFromSomeNode || spare >= 0
+			worksFromSomeNode = worksFromSomeNode || spare >= 0 && !(state.hasSeparateControllers() && state.lacksQuorum())
 		}
 	}
 
-	standbyPort.Verify(observations, findings, clusters)
+	// The probe tries the controller port of every broker, on which none listens if the controllers are separate.
+	if !slices.ContainsFunc(clusters, isControllerService) {
+		standbyPort.Verify(observations, findings, clusters)
+	}
 
 	isOutageRefuted := func(check *checks.Check) bool { return check == failureToleranceCheck && worksFromSomeNode }
 	return cluster.ClearRefutedOutages(findings, isOutageRefuted), clusters
@@ -78,11 +86,14 @@ func (c clusterState) judgeWholeCluster() []checks.Finding {
 		blocked := []*checks.Check{controllerCheck, quorumCheck, partitionsCheck, replicationFactorCheck, transactionLogCheck}
 		return xslices.Map(blocked, func(check *checks.Check) checks.Finding {
 			finding := check.Unknown(c, clusterTarget, "no Kafka broker is responding")
+			if slices.ContainsFunc(c.Members, brokerState.runsKafka) {
+				finding = check.Unknown(c, clusterTarget, "no Kafka broker has returned usable metadata")
+			}
 			return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 		})
 	}
 
-	return append(c.judgeUnexpectedBrokers(),
+	return append(slices.Concat(c.judgeUnexpectedBrokers(), c.judgeFencedBrokers()),
 		c.judgeController(),
 		c.judgeQuorum(),
 		c.judgePartitions(),

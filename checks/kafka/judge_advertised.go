@@ -20,7 +20,7 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	node := broker.Node()
 	endpoint := broker.advertisedEndpoint(broker.Target)
 	switch {
-	case broker.isDown():
+	case broker.isDown(), broker.IsTooLarge:
 		return advertisedAddressCheck.CouldNotCheck(broker, node, "the broker %s", broker.describeProblem())
 	case !broker.hasResponded():
 		return advertisedAddressCheck.UnknownFromProbe(broker, node)
@@ -55,6 +55,9 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint) checks.Finding {
 	node := broker.Node()
 	namedNode, namesNode := c.scope.Topology.Node(endpoint.Host)
+	if !namesNode {
+		namedNode, namesNode = c.scope.Topology.Node(endpoint.server().String())
+	}
 	advertised := endpoint.Host
 	if advertised == node {
 		advertised = "its own name"

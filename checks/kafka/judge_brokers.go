@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -40,6 +41,8 @@ func (c clusterState) judgeMembership(broker brokerState) checks.Finding {
 	switch {
 	case broker.Target.Address == "":
 		return brokersCheck.UnknownAddress(broker, node, node)
+	case broker.IsTooLarge:
+		return brokersCheck.Unknown(broker, node, "the Kafka broker on %s %s", node, broker.describeProblem()).WithRemedy(useOwnToolsRemedy)
 	case broker.isDown():
 		return c.judgeDownBroker(broker)
 	case !broker.hasResponded():
@@ -120,7 +123,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		}
 		return c.explainStoppedBroker(finding, broker)
 
-	case len(broker.RequiredSecurity) > 0:
+	case len(broker.RequiredSecurity) > 0, broker.IsController:
 		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port %d must use the PLAINTEXT protocol.", broker.port()).
 			InspectOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")))
 	}
@@ -179,6 +182,10 @@ func (b brokerState) describeProblem() string {
 		return fmt.Sprintf("requires a SASL login on port %d (%s)", b.port(), checks.TruncateErrorDetail(mechanisms))
 	case len(b.RequiredSecurity) == 1:
 		return fmt.Sprintf("requires %s on port %d", b.RequiredSecurity[0], b.port())
+	case b.IsController:
+		return fmt.Sprintf("responds on port %d as a controller, not as a broker", b.port())
+	case b.IsTooLarge:
+		return limits.Sentence("lists more partitions than carbonio-check can read (about %v with three replicas each)", maxPartitions)
 	}
 	return cmp.Or(b.Contact.String(), "responds but returns no cluster metadata ("+errortext.Detail(b.Contact.Words)+")")
 }
@@ -191,7 +198,8 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 
 	var unexpected []string
 	for id, node := range c.nodeByID {
-		if !slices.ContainsFunc(c.Members, func(b brokerState) bool { return strings.EqualFold(b.Node(), node) }) {
+		isMember := slices.ContainsFunc(c.Members, func(b brokerState) bool { return strings.EqualFold(b.Node(), node) })
+		if !isMember && !slices.Contains(c.separateControllers, id) && !slices.ContainsFunc(c.fenced, hasID(id)) {
 			unexpected = append(unexpected, fmt.Sprintf("broker %d at %s", id, node))
 		}
 	}

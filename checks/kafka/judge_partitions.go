@@ -41,7 +41,7 @@ func (c clusterState) judgePartitions() checks.Finding {
 			"an extra Kafka replica is out of sync in %s, probably because of a reassignment",
 			checks.CountOf(len(maybeMoving), "partition")).
 			Got("%s", formatTopicCounts(maybeMoving)).
-			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Inspect("%s", listReassignmentsCommand))
+			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Inspect("%s", listReassignmentsCommand(c.toolAddress())))
 	case !c.listsAllTopics():
 		return c.unknownWithHiddenTopics(partitionsCheck)
 	case c.hasStaleMetadata():
@@ -150,6 +150,11 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 	lostNodes := cluster.NodeNames(slices.Concat(c.lost, xslices.Filter(c.Members, func(b brokerState) bool {
 		return b.isDown() && !c.isOutOfReach(b)
 	})))
+	for _, endpoint := range c.fenced {
+		if !c.isMember(c.nodeName(endpoint.ID)) {
+			lostNodes = append(lostNodes, c.nodeName(endpoint.ID))
+		}
+	}
 	wrongEndpoints := c.wrongEndpointFailures()
 
 	var lostReplicas, unreachableLeaders []string
@@ -171,7 +176,10 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 	}
 
 	finding = cluster.CausedByMembers(finding, advertisedAddressCheck, brokersOnNodes(c.responding, unreachableLeaders))
-	return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.Members, lostReplicas))
+	for _, node := range xslices.SortedUnique(lostReplicas) {
+		finding = finding.CausedBy(brokersCheck.Ref(node))
+	}
+	return finding
 }
 
 // addOfflineLogDirs returns the finding with the offline log directories of the brokers, and a remedy that inspects
@@ -229,7 +237,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		remedy := c.addReplicasRemedy(unreplicated)
 		if slices.ContainsFunc(unreplicated, func(p partitionState) bool { return p.isMoving }) {
 			remedy = checks.Fixf("Wait for the running reassignment to finish, and check again.").
-				InspectOn(c.responding[0].Node(), "%s", listReassignmentsCommand)
+				InspectOn(c.responding[0].Node(), "%s", listReassignmentsCommand(c.toolAddress()))
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ const (
 	// second, and starts an election after two seconds without a response (controller.quorum.fetch.timeout.ms). This
 	// project allows more, to tolerate a pause.
 	maxVoterFetchAge = 6 * time.Second
+	// voterFetchTimeout is the age of a fetch from which a voter has probably stopped, but may only have paused.
+	voterFetchTimeout = 2 * time.Second
 	// maxVoterLag is how long a KRaft voter may stay behind its leader. The limit is this project's policy.
 	maxVoterLag = 30 * time.Second
 )
@@ -100,12 +103,9 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	switch {
 	case len(kraftBrokers) == 0:
 		return c.judgeQuorumWithoutKRaft()
-	case c.isElecting():
-		finding := quorumCheck.Unknown(c, clusterTarget,
-			"no Kafka controller is responding yet, but %s are running, which is enough to elect one",
-			c.formatBrokerCount(len(c.responding)))
-		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
-	case c.quorum == nil && c.controllerUnreachable && c.knowsAllBrokers():
+	case c.isControllerLate():
+		return cluster.CausedByMembers(c.unknownWithLateController(clusterTarget), brokersCheck, c.lost)
+	case c.isQuorumLost && c.knowsAllBrokers():
 		finding := quorumCheck.Fail(c, clusterTarget,
 			"Kafka has lost its KRaft quorum, so the brokers cannot reach a controller or change metadata").
 			Got("%s responded, and none can reach a controller", c.formatBrokerCount(len(c.responding))).
@@ -113,6 +113,9 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
 		finding = headline.Mark(finding, "Kafka has lost its quorum", "Kafka has a quorum again")
+		if down := c.controllersSeenDown(); len(down) > 0 {
+			return finding.Got("%s", c.describeContacts(down)).WithRemedy(checkControllersRemedy(c.sortedNodeNames(down)))
+		}
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	case c.quorum == nil:
 		return quorumCheck.CouldNotCheck(c, clusterTarget, "%s", kraftBrokers[0].QuorumError)
@@ -140,16 +143,37 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	return c.judgeVoters()
 }
 
-// hasExpectedVoters reports whether the voters are exactly the inventory's brokers that have the controller role.
-// A broker whose roles are unknown is assumed to have that role.
+// unknownWithLateController returns the finding for a quorum that has not answered, but is not known to be lost.
+func (c clusterState) unknownWithLateController(target string) checks.Finding {
+	finding := quorumCheck.Unknown(c, target, "the state of Kafka's quorum is unknown, because no controller responded in time").
+		WithRemedy(checks.Fixf("Run the check again in a minute, because the controller may be busy, or an election may be in " +
+			"progress. Go on only if the result stays.").Then(c.controllerConnectivityRemedy(c.Members)))
+
+	unanswered := xslices.Filter(c.separateControllers, func(id int32) bool { return c.voterEndpoint(id).Contact.String() != "" })
+	if len(unanswered) > 0 {
+		return finding.Got("%s", c.describeContacts(unanswered))
+	}
+	return finding
+}
+
+// describeContacts returns what the own ports of some separate controllers have shown.
+func (c clusterState) describeContacts(ids []int32) string {
+	return strings.Join(xslices.Map(ids, func(id int32) string {
+		endpoint := c.voterEndpoint(id)
+		return fmt.Sprintf("the controller on %s %s on port %d", endpoint.Host, endpoint.Contact, endpoint.Port)
+	}), "; ")
+}
+
+// hasExpectedVoters reports whether the voting brokers are exactly the inventory's brokers that have the controller role.
+// A broker whose roles are unknown is assumed to have that role, unless there are separate controllers.
 func (c clusterState) hasExpectedVoters() bool {
-	voters := c.voterNodes()
+	voters := cluster.Difference(c.voterNodes(), c.sortedNodeNames(c.separateControllers))
 	if len(cluster.Difference(voters, cluster.NodeNames(c.Members))) > 0 {
 		return false
 	}
 
 	return xslices.All(c.Members, func(broker brokerState) bool {
-		shouldVote := broker.Roles == "" || strings.Contains(broker.Roles, controllerRole)
+		shouldVote := broker.isVoter() || broker.Roles == "" && !c.hasSeparateControllers()
 		return !shouldVote || slices.Contains(voters, broker.Node())
 	})
 }
@@ -196,6 +220,12 @@ func (c clusterState) judgeVoters() checks.Finding {
 			Got("%s", checks.JoinTexts(problems, "; ")).
 			Want("every voter to have fetched data in the last %v", maxVoterFetchAge).
 			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
+		if len(cluster.Difference(laggingNodes, cluster.NodeNames(c.Members))) > 0 && c.hasSeparateControllers() {
+			finding.Message = checks.Textf("Kafka's KRaft quorum has only %d of %d voters in sync, because %s %s not keeping up",
+				len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), english.List(laggingNodes), english.ByCount(len(laggingNodes), "is", "are"))
+			return finding.WithRemedy(checkControllersRemedy(laggingNodes))
+		}
+
 		running := brokersOnNodes(c.responding, laggingNodes)
 		if len(running) == 1 {
 			finding = c.markCutOffFromController(finding, running[0].Node())
@@ -219,9 +249,20 @@ func (c clusterState) judgeVoters() checks.Finding {
 	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)
 	}
+	if slices.ContainsFunc(quorum.Voters, c.mayHaveJustStopped) {
+		return quorumCheck.Pass(c, clusterTarget,
+			"%s is the KRaft leader in epoch %d, and every voter has fetched data in the last %v (%s checked)",
+			leader, quorum.Epoch, maxVoterFetchAge, checks.CountOf(len(quorum.Voters), "voter"))
+	}
 	return quorumCheck.Pass(c, clusterTarget,
 		"%s is the KRaft leader in epoch %d, and every voter is in sync (%s checked)",
 		leader, quorum.Epoch, checks.CountOf(len(quorum.Voters), "voter"))
+}
+
+// mayHaveJustStopped reports whether a voter has missed its fetches, or its broker does not answer.
+func (c clusterState) mayHaveJustStopped(voter quorumVoter) bool {
+	broker := brokersOnNodes(c.Members, []string{c.nodeName(voter.ID)})
+	return c.quorum.hasMissedFetches(voter) || slices.ContainsFunc(broker, brokerState.isDown)
 }
 
 // markCutOffFromController returns the failure of a running broker, marked as a broken connection to the KRaft leader.
@@ -244,18 +285,31 @@ func (q *metadataQuorum) isKeepingUp(voter quorumVoter) bool {
 	return !isLagging
 }
 
+// nowMs returns the most recent fetch of any voter, which stands in for the leader's current time.
+func (q *metadataQuorum) nowMs() int64 {
+	nowMs := int64(0)
+	for _, voter := range q.Voters {
+		nowMs = max(nowMs, voter.LastFetchMs)
+	}
+	return nowMs
+}
+
+func (q *metadataQuorum) sinceFetch(voter quorumVoter) time.Duration {
+	return time.Duration(q.nowMs()-voter.LastFetchMs) * time.Millisecond
+}
+
+func (q *metadataQuorum) hasMissedFetches(voter quorumVoter) bool {
+	return voter.ID != q.Leader && voter.LastFetchMs > 0 && q.sinceFetch(voter) > voterFetchTimeout
+}
+
 // describeLag returns a description and true if the voter does not keep up with the leader.
 func (q *metadataQuorum) describeLag(voter quorumVoter) (checks.Text, bool) {
 	if voter.ID == q.Leader {
 		return checks.Text{}, false
 	}
 
-	// The most recent fetch of any voter stands in for the leader's current time.
-	nowMs := int64(0)
-	for _, other := range q.Voters {
-		nowMs = max(nowMs, other.LastFetchMs)
-	}
-	sinceFetch := time.Duration(nowMs-voter.LastFetchMs) * time.Millisecond
+	nowMs := q.nowMs()
+	sinceFetch := q.sinceFetch(voter)
 	sinceCaughtUp := time.Duration(nowMs-voter.LastCaughtUpMs) * time.Millisecond
 
 	// A new leader starts with unset times. On a busy cluster, a voter may fetch several times before it first catches up.

@@ -15,6 +15,8 @@ const minFreeBytes = 20 << 20
 func (c clusterState) judgeSpace(broker brokerState) checks.Finding {
 	node := broker.Node()
 	switch {
+	case !broker.hasResponded() && broker.runsKafka():
+		return spaceCheck.Skip(broker, node, "the broker on %s %s, so its free disk space is unknown", node, broker.describeProblem())
 	case !broker.hasResponded():
 		return spaceCheck.Skip(broker, node, "the broker on %s did not respond, so its free disk space is unknown", node)
 	case len(broker.LogDirSpace) == 0:

@@ -16,6 +16,13 @@ import (
 // every topic that needs only one in-sync replica.
 const kafkaServiceName = "Kafka"
 
+// controllersServiceName is the name under which the report shows the KRaft voters, if some of them are no brokers.
+const controllersServiceName = "Kafka controllers"
+
+func isControllerService(service checks.Cluster) bool {
+	return service.Service == controllersServiceName
+}
+
 // dependentServiceName returns the name of the service that stops if the partition cannot be written.
 func (p partitionState) dependentServiceName() string {
 	switch {
@@ -89,12 +96,16 @@ func (c clusterState) brokerToleranceCluster() checks.Cluster {
 		Least:   1,
 	}
 
-	base.Requires = failoverNeeds().Of(base.Members)
+	base.Requires = c.failoverNeeds().Of(base.Members)
 
 	voters := c.voterNodes()
-	if c.mode == modeKRaft {
-		base.Needs = cmp.Or(len(voters), len(c.Members))/2 + 1
-	} else {
+	switch {
+	case c.hasSeparateControllers():
+		base.Rests = []string{controllersServiceName}
+		voters, base.Needs = c.votesNeededFromBrokers()
+	case c.mode == modeKRaft:
+		base.Needs = cmp.Or(len(voters), len(c.voterIDs()), len(c.Members))/2 + 1
+	default:
 		base.Rests = []string{"ZooKeeper"}
 	}
 	// An empty Voters field means that every member votes.
@@ -102,16 +113,53 @@ func (c clusterState) brokerToleranceCluster() checks.Cluster {
 		base.Voters = voters
 	}
 
-	controllers, _ := collectValuesByBroker(c.responding, c.reportedController)
-	if len(controllers) == 1 && controllers[0] != noControllerLabel {
-		base.Leader = controllers[0]
+	if leader := c.agreedController(); slices.Contains(base.Members, leader) || !c.hasSeparateControllers() {
+		base.Leader = leader
 	}
 
 	base.Statuses = c.statusesOf(base)
 	return base
 }
 
-// nodesOutsideInventory returns the brokers and KRaft voters that are in the Kafka cluster but not in the inventory.
+// agreedController returns the controller that all brokers report, or "".
+func (c clusterState) agreedController() string {
+	controllers, _ := collectValuesByBroker(c.responding, c.reportedController)
+	if len(controllers) == 1 && controllers[0] != noControllerLabel {
+		return controllers[0]
+	}
+	return ""
+}
+
+// votesNeededFromBrokers returns the voting brokers, and how many of them the separate controllers need for a majority. If
+// they need none, any one broker is enough.
+func (c clusterState) votesNeededFromBrokers() (voters []string, needed int) {
+	voters = cluster.Difference(c.controllerNodes(), c.sortedNodeNames(c.separateControllers))
+	notWorking := cluster.Poll(c.separateControllers, c.isVoterWorking).No
+
+	needed = len(c.voterIDs())/2 + 1 - (len(c.separateControllers) - len(notWorking))
+	if needed < 1 || len(voters) == 0 {
+		return nil, 1
+	}
+	return voters, needed
+}
+
+// controllerToleranceCluster describes the voters of a cluster with separate controllers.
+func (c clusterState) controllerToleranceCluster() checks.Cluster {
+	working := cluster.Poll(c.voterIDs(), c.isVoterWorking)
+	return checks.Cluster{
+		Check:    failureToleranceCheck,
+		Vantage:  c.Vantage,
+		Service:  controllersServiceName,
+		Members:  c.controllerNodes(),
+		Able:     c.sortedNodeNames(working.Yes),
+		Unseen:   c.sortedNodeNames(working.Unseen),
+		Needs:    len(c.voterIDs())/2 + 1,
+		Leader:   c.agreedController(),
+		Statuses: xslices.Map(c.voterIDs(), c.statusOfVoter),
+	}
+}
+
+// nodesOutsideInventory returns the brokers, voting or not, that are in the Kafka cluster but not in the inventory.
 // The second result lists those of them that work.
 func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 	voters := c.voterNodes()
@@ -130,8 +178,14 @@ func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 			isWorking[c.nodeName(voter.ID)] = c.quorum.Leader >= 0 && c.quorum.isKeepingUp(voter)
 		}
 	}
+	for _, endpoint := range c.fenced {
+		if c.holdsReplica(endpoint.ID) {
+			isWorking[c.nodeName(endpoint.ID)] = false
+		}
+	}
 
-	nodes = cluster.Difference(slices.Sorted(maps.Keys(isWorking)), cluster.NodeNames(c.Members))
+	others := slices.Concat(cluster.NodeNames(c.Members), c.sortedNodeNames(c.separateControllers))
+	nodes = cluster.Difference(slices.Sorted(maps.Keys(isWorking)), others)
 	return nodes, xslices.Filter(nodes, func(node string) bool { return isWorking[node] })
 }
 
@@ -142,9 +196,18 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 		return c.unknownWithoutInventory(failureToleranceCheck)
 	}
 
-	summary := checks.JoinTexts(xslices.Map(services, func(service checks.Cluster) checks.Text {
+	if finding, isDecisive := c.judgeSpareControllers(services[0]); isDecisive {
+		return finding
+	}
+
+	phrases := xslices.Map(services, func(service checks.Cluster) checks.Text {
 		return checks.Textf("%s %s", service.Service, describeTolerance(service))
-	}), "; ")
+	})
+	if spare, _ := cluster.FailureTolerance(c.controllerToleranceCluster()); c.hasSeparateControllers() && spare > 0 {
+		phrases = append(phrases, checks.Textf("Kafka's quorum can lose %s", checks.CountOf(spare, "more controller")))
+	}
+
+	summary := checks.JoinTexts(phrases, "; ")
 	survivesOneLoss := cluster.Survives(services[0], 1)
 	unchecked := cluster.Poll(c.Members, c.isAlive).Unseen
 	withoutSpare := xslices.Filter(c.partitions, partitionState.needsEveryReplica)
@@ -171,6 +234,41 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 	return c.unknownWithHiddenTopics(failureToleranceCheck)
 }
 
+// judgeSpareControllers returns the finding on the failure tolerance, and true, if the controllers are the weak point
+// rather than the brokers. Like a single broker, a single controller is a design and no fault.
+func (c clusterState) judgeSpareControllers(brokers checks.Cluster) (finding checks.Finding, isDecisive bool) {
+	controllers := c.controllerToleranceCluster()
+	_, spareControllers := cluster.FailureTolerance(controllers)
+	isSole := len(controllers.Members) == 1 && (c.hasSeparateControllers() || len(c.Members) > 1)
+	if spareControllers > 0 || !isSole && !c.hasSeparateControllers() {
+		return checks.Finding{}, false
+	}
+
+	brokers.Voters, brokers.Needs = nil, 1
+	surelySpare, spareBrokers := cluster.FailureTolerance(brokers)
+	areBrokersFine := len(c.lost) == 0 && (surelySpare > 0 || len(c.Members) == 1 && surelySpare == 0)
+	remedy := checks.Fixf("Restore the controllers that are down before you restart any other. Only three or more can survive a loss.")
+
+	switch {
+	case spareControllers < 0:
+		finding = failureToleranceCheck.Fail(c, clusterTarget, "Kafka cannot recover from any failure, because too few controllers are left").AsOutage()
+		finding = headline.Mark(finding, "too few Kafka controllers are left", "Kafka has enough controllers again")
+	case isSole && areBrokersFine && !slices.ContainsFunc(c.partitions, partitionState.needsEveryReplica):
+		return failureToleranceCheck.Skip(c, clusterTarget,
+			"%s is the only controller, so Kafka cannot survive its loss", controllers.Members[0]), true
+	case isSole, spareBrokers < 0, len(controllers.Unseen) > 0:
+		return checks.Finding{}, false
+	default:
+		finding = failureToleranceCheck.Fail(c, clusterTarget, "Kafka will lose its quorum if one more controller fails")
+		finding = headline.Mark(finding, "Kafka has no controller to spare", "Kafka is redundant again")
+	}
+
+	return finding.
+		Want("enough redundancy to lose one more controller").
+		WithRemedy(remedy).
+		CausedBy(quorumCheck.Ref(clusterTarget)), true
+}
+
 // needsEveryReplica reports whether min.insync.replicas was raised so far that the partition cannot lose a replica.
 // The transaction log is exempt, because Carbonio's installer configures it that way.
 func (p partitionState) needsEveryReplica() bool {
@@ -180,7 +278,7 @@ func (p partitionState) needsEveryReplica() bool {
 // warnOfTopicsWithoutSpareReplica returns the warning for partitions that need all of their replicas for a write.
 func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionState) checks.Finding {
 	remedy := checks.Fixf("Lower %s for the affected topics, or add replicas. Carbonio's installer leaves the setting at 1.", minISRConfigKey).
-		InspectOn(c.responding[0].Node(), "%s", describeTopicsCommand)
+		InspectOn(c.responding[0].Node(), "%s", describeTopicsCommand(c.toolAddress()))
 
 	return failureToleranceCheck.Warn(c, clusterTarget,
 		"writes to %s will stop if one broker fails, because %s requires every replica to be in sync",

@@ -7,12 +7,12 @@
 // local_broker.go adds what a broker's own node knows about its failure, and remote_*.go what differs from outside.
 //
 // ISR stands for the in-sync replicas of a partition. Before Carbonio 25.9 ZooKeeper elects the controller. Since
-// then the brokers elect it themselves, with KRaft.
+// then the brokers elect it themselves, with KRaft. In other clusters the voters may be separate controllers, which are
+// no brokers (state_controllers.go). A broker is fenced if it is registered, but the controller has lost touch with it.
 package kafka
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
@@ -27,7 +27,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{spaceFreeSetting},
 	Judge:       judgeKafka,
-	Summarize:   summary.Func(summarize),
+	Summarize:   summarize,
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,
@@ -64,6 +64,11 @@ const (
 const (
 	processRolesConfigKey = "process.roles"         // Only brokers that run with KRaft have process roles.
 	authorizerConfigKey   = "authorizer.class.name" // Carbonio's setup configures no authorizer.
+
+	listenersConfigKey            = "listeners"
+	advertisedListenersConfigKey  = "advertised.listeners"
+	bootstrapControllersConfigKey = "controller.quorum.bootstrap.servers"
+
 	// When set on a broker, this key is the default for all topics.
 	minISRConfigKey                 = "min.insync.replicas"
 	defaultReplicationConfigKey     = "default.replication.factor"
@@ -110,7 +115,11 @@ var brokersCheck = &checks.Check{
 	Limits: []string{
 		limits.SlowMembers,
 		"In a remote run, a broker that has just stopped counts as up until Kafka notices, which takes some seconds. A stopped " +
-			"broker that neither votes nor holds a replica is found only if you name it.",
+			"broker that neither votes nor holds a replica fails only if you name it. Otherwise it is a note.",
+		"Before Kafka 4.0, and with ZooKeeper, the cluster does not list its stopped brokers. One that holds a replica may then " +
+			"be known only by its ID, and there is no note about the others.",
+		limits.Sentence("The check reads clusters of up to about %v partitions with three replicas each. For a larger one, "+
+			"the result is unknown.", maxPartitions),
 		"With --servers, a typed server that has the ID of a listed broker counts as another address of that broker. To find " +
 			"a duplicate ID, name both servers.",
 	},
@@ -170,6 +179,11 @@ var quorumCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,
+	Limits: []string{
+		"If no controller responds to two requests, the quorum counts as lost only if most voters are down. It is unknown if " +
+			"they run but cannot reach each other, or if this machine can reach none of the separate controllers.",
+		"Where some brokers vote, a separate controller that the leader has never heard from is taken for a broker.",
+	},
 }
 
 var partitionsCheck = &checks.Check{
@@ -180,9 +194,7 @@ var partitionsCheck = &checks.Check{
 		"of sync. Replicas that are still being created by a partition reassignment are not reported as a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
-	Remedy: checks.Fixf("On a broker, list the partitions that are out of sync.").
-		Inspect("%s --under-replicated-partitions", describeTopicsCommand).
-		Then(readMissingBrokerLogRemedy),
+	Remedy:     listUnhealthyPartitionsRemedy(localBrokerAddress),
 	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -215,9 +227,7 @@ var transactionLogCheck = &checks.Check{
 		"Carbonio requires both copies to be in sync (transaction.state.log.min.isr), so losing any broker stops some " +
 		"transactions.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
-	Remedy: checks.Fixf("On a broker, list the replicas of the transaction log.").
-		Inspect("%s --topic %s", describeTopicsCommand, transactionLogTopic).
-		Then(readMissingBrokerLogRemedy),
+	Remedy: listTransactionLogRemedy(localBrokerAddress),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2"),
 	},
@@ -252,8 +262,7 @@ var failureToleranceCheck = &checks.Check{
 	Why:      "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until those replicas have caught up.").
-		Inspect("%s --under-replicated-partitions", describeTopicsCommand),
+	Remedy:     findLaggingReplicasRemedy(localBrokerAddress),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

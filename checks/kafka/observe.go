@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,6 +18,7 @@ import (
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/read/kraftvoters"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -24,6 +27,9 @@ import (
 // limit on a response's size in bytes is not enough, because it allows over ten times as many. A real Carbonio platform
 // has a few hundred.
 const maxMetadataEntries = 100_000
+
+// maxPartitions is about how many partitions with three replicas in sync fit into maxMetadataEntries.
+const maxPartitions = 14_000
 
 // maxLogDirs limits the log directories whose free space is kept. Carbonio has one.
 const maxLogDirs = 100
@@ -38,7 +44,11 @@ func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerPar
 			Name:    node.Name,
 			Node:    node.Name,
 			Address: remote.Kafka.Address(node),
-			Ask:     brokerParams{ID: idByNode[node.Name], mayBeAlias: remote.IsTyped(node) && idByNode[node.Name] == ""},
+			Ask: brokerParams{
+				ID:         idByNode[node.Name],
+				mayBeAlias: remote.IsTyped(node) && idByNode[node.Name] == "",
+				isTyped:    remote.IsTyped(node),
+			},
 		})
 	}
 	return targets, nil
@@ -64,14 +74,12 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 		return data, err
 	}
 
-	// A slow broker may not have forwarded the quorum request in time, which proves nothing about the controller.
-	if data.ResponseTimes.AreSlow(responsetime.MemberLimit) {
-		data.ControllerUnreachable = false
-	}
-
 	lookupCtx, cancelLookup := checks.WithTimeFraction(ctx, 0.9)
 	defer cancelLookup()
-	data.resolveAdvertisedName(lookupCtx, host.Network, target)
+	var lookups sync.WaitGroup
+	lookups.Go(func() { data.resolveAdvertisedName(lookupCtx, host.Network, target) })
+	data.resolveVoters(lookupCtx, host.Network)
+	lookups.Wait()
 
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return data, ctx.Err()
@@ -79,7 +87,7 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 	return data, nil
 }
 
-// queryBroker sends the probe's requests over a single connection. It notifies the meter of the first response.
+// queryBroker sends the probe's requests, over a single connection if all is well. It notifies the meter of the first response.
 func queryBroker(
 	ctx context.Context, network checks.Network, target checks.Target[brokerParams], meter *responsetime.Meter,
 ) (brokerData, error) {
@@ -96,18 +104,29 @@ func queryBroker(
 		return diagnoseFailedMetadataRequest(ctx, network, target.Address, err)
 	}
 	meter.Responded(1)
+	if client.isController {
+		return brokerData{Contact: peer.Contact{State: peer.Open}, IsController: true}, nil
+	}
 
 	data, err := fetchMetadataUntilInSync(ctx, network, client, target)
 	if err != nil {
 		return diagnoseFailedMetadataRequest(ctx, network, target.Address, err)
 	}
 
-	data.fetchConfigLogDirsAndQuorum(ctx, client, target.Ask.ID)
+	data.fetchConfigLogDirsAndQuorum(ctx, client, target.Ask)
+	if data.ControllerUnreachable {
+		data.retryQuorum(ctx, network, target.Address)
+	}
 	return data, nil
 }
 
 // requestVersions sends ApiVersions, the cheapest request, over a new connection.
 func requestVersions(ctx context.Context, network checks.Network, address string) error {
+	return withNewClient(ctx, network, address, func(*brokerClient) error { return nil })
+}
+
+// withNewClient calls use with a client on a new connection, which is closed when ctx ends.
+func withNewClient(ctx context.Context, network checks.Network, address string, use func(*brokerClient) error) error {
 	conn, err := network.Dial(ctx, "tcp", address)
 	if err != nil {
 		return err
@@ -115,8 +134,11 @@ func requestVersions(ctx context.Context, network checks.Network, address string
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-	_, err = newBrokerClient(conn)
-	return err
+	client, err := newBrokerClient(conn)
+	if err != nil {
+		return err
+	}
+	return use(client)
 }
 
 // diagnoseFailedMetadataRequest returns the data for a broker that accepted the connection but returned no metadata.
@@ -126,7 +148,7 @@ func diagnoseFailedMetadataRequest(
 	_, isKafkaError := errors.AsType[*kerr.Error](err)
 	_, isUnusable := errors.AsType[unusableResponseError](err)
 	if isKafkaError || isUnusable {
-		return brokerData{Contact: peer.Contact{State: peer.Open, Words: err.Error()}}, nil
+		return brokerData{Contact: peer.Contact{State: peer.Open, Words: err.Error()}, IsTooLarge: errors.Is(err, errTooLarge)}, nil
 	}
 
 	contact := peer.Contact{State: peer.WrongProtocol, Words: "Kafka broker: " + err.Error()}
@@ -173,8 +195,7 @@ func fetchMetadata(client *brokerClient) (brokerData, error) {
 		return brokerData{}, err
 	}
 	if n := countMetadataEntries(response); n > maxMetadataEntries {
-		reason := fmt.Sprintf("it lists %d brokers, partitions and replicas, but the limit is %d", n, maxMetadataEntries)
-		return brokerData{}, unusableResponseError(reason)
+		return brokerData{}, fmt.Errorf("%w: it lists %d brokers, partitions and replicas, but the limit is %d", errTooLarge, n, maxMetadataEntries)
 	}
 	if response.ClusterID == nil || *response.ClusterID == "" {
 		return brokerData{}, unusableResponseError("it does not report a cluster ID")
@@ -222,10 +243,10 @@ func countMetadataEntries(response *kmsg.MetadataResponse) int {
 	return count
 }
 
-// fetchConfigLogDirsAndQuorum adds the configuration, the log directories and the quorum to b.
+// fetchConfigLogDirsAndQuorum adds the configuration, the log directories, the fenced brokers and the quorum to b.
 // It sends all requests before it reads the first response, which saves round trips.
-func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *brokerClient, inventoryID string) {
-	receiveBrokerConfig := b.requestBrokerConfig(client, inventoryID)
+func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *brokerClient, params brokerParams) {
+	receiveBrokerConfig := b.requestBrokerConfig(client, params)
 	receiveLogDirs := b.requestLogDirs(client)
 
 	// Only brokers with KRaft support DescribeQuorum, and only they can safely be queried for topic configuration.
@@ -239,12 +260,44 @@ func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *br
 	}
 
 	receiveTopicConfigs := b.requestTopicConfigs(client)
+	receiveFencedBrokers := b.requestFencedBrokers(client)
 	receiveQuorum := b.requestQuorum(client)
 
 	receiveBrokerConfig()
 	receiveLogDirs()
 	receiveTopicConfigs()
-	receiveQuorum(ctx)
+	receiveFencedBrokers()
+
+	// Most of the other half of the time is for retryQuorum.
+	quorumCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+	receiveQuorum(quorumCtx)
+
+	// A broker that has used up the probe's time shows nothing about its controller.
+	b.ControllerUnreachable = b.ControllerUnreachable && ctx.Err() == nil
+}
+
+// requestFencedBrokers requests the registered brokers. The returned function reads the fenced ones into b, which stays
+// unchanged if the request fails.
+func (b *brokerData) requestFencedBrokers(client *brokerClient) (receive func()) {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeFencedBrokers = true
+	response := kmsg.NewPtrDescribeClusterResponse()
+	wait := client.send(request, response)
+
+	return func() {
+		if wait() != nil || response.ErrorCode != 0 || len(response.Brokers) > maxMetadataEntries {
+			return
+		}
+
+		b.KnowsFencedBrokers = true
+		for _, broker := range response.Brokers {
+			if broker.IsFenced && len(b.FencedBrokers) < remote.MaxServers {
+				b.FencedBrokers = append(b.FencedBrokers, brokerEndpoint{ID: broker.NodeID, Host: broker.Host, Port: broker.Port})
+			}
+		}
+		slices.SortStableFunc(b.FencedBrokers, func(a, b brokerEndpoint) int { return cmp.Compare(a.ID, b.ID) })
+	}
 }
 
 // toProbeError returns the reason why one of the probe's requests failed, or nil if err is nil.
@@ -262,20 +315,27 @@ type configsByResource map[string]map[string]string
 // requestBrokerConfig requests the broker's configuration. The request must name the broker's ID, which is not known
 // yet, so it names every ID that the broker may have. The broker rejects all IDs but its own, which reveals that ID.
 // The returned function reads the response into b.
-func (b *brokerData) requestBrokerConfig(client *brokerClient, inventoryID string) (receive func()) {
+func (b *brokerData) requestBrokerConfig(client *brokerClient, params brokerParams) (receive func()) {
 	ids := xslices.Map(b.LiveBrokers, func(endpoint brokerEndpoint) string { return strconv.Itoa(int(endpoint.ID)) })
-	if inventoryID != "" && !slices.Contains(ids, inventoryID) {
-		ids = append(ids, inventoryID)
+	if params.ID != "" && !slices.Contains(ids, params.ID) {
+		ids = append(ids, params.ID)
 	}
 
-	wait := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, []string{
+	keys := []string{
 		defaultReplicationConfigKey,
 		minISRConfigKey,
 		transactionReplicationConfigKey,
 		transactionMinISRConfigKey,
 		processRolesConfigKey,
 		authorizerConfigKey,
-	})
+		kraftvoters.ConfigKey,
+		bootstrapControllersConfigKey,
+	}
+	if params.isTyped {
+		keys = append(keys, listenersConfigKey, advertisedListenersConfigKey)
+	}
+
+	wait := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, keys)
 	return func() { b.setBrokerConfig(wait()) }
 }
 
@@ -286,11 +346,15 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 		if id, err := strconv.ParseInt(name, 10, 32); err == nil {
 			b.ID = int32(id)
 		}
-		b.Roles = config[processRolesConfigKey]
-		b.HasAuthorizer = config[authorizerConfigKey] != ""
 
-		delete(config, processRolesConfigKey)
-		delete(config, authorizerConfigKey)
+		take := func(key string) string {
+			defer delete(config, key)
+			return config[key]
+		}
+		b.Roles = take(processRolesConfigKey)
+		b.HasAuthorizer = take(authorizerConfigKey) != ""
+		b.Listeners = strings.TrimSpace(take(listenersConfigKey) + " " + take(advertisedListenersConfigKey))
+		b.setConfiguredVoters(take(kraftvoters.ConfigKey), take(bootstrapControllersConfigKey))
 		b.TopicDefaults = config
 	}
 
@@ -416,85 +480,6 @@ func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
 		}
 		b.LogDirsError = toProbeError(err)
 	}
-}
-
-// requestQuorum requests the state of the KRaft quorum, and returns a function that reads the response into b.
-//
-// Send no other request after this one: the broker forwards it to the active controller, and answers nothing further
-// while there is no controller. The returned function waits for up to half of the probe's remaining time. That wait
-// leaves room for an election, and for the new controller to hear from the voters.
-func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.Context)) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic:      kraftMetadataTopic,
-		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}},
-	}}
-	send := func() (read func() error) {
-		response := kmsg.NewPtrDescribeQuorumResponse()
-		wait := client.send(request, response)
-		return func() error {
-			err := wait()
-			if err == nil {
-				b.Quorum, err = parseQuorumResponse(response)
-			}
-			return err
-		}
-	}
-	readFirstResponse := send()
-
-	return func(ctx context.Context) {
-		quorumCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
-		defer cancel()
-		defer context.AfterFunc(quorumCtx, func() { client.conn.Close() })()
-
-		err := readFirstResponse()
-		for (kerr.IsRetriable(err) || b.hasJustElectedLeader()) && checks.WaitBeforeRetry(quorumCtx) {
-			// Send the request again.
-			// If the deadline cuts this retry short, the result of the previous attempt is kept.
-			readRetry := send()
-			if retryErr := readRetry(); quorumCtx.Err() == nil {
-				err = retryErr
-			}
-		}
-
-		timedOut := err != nil && quorumCtx.Err() != nil && ctx.Err() == nil
-		b.ControllerUnreachable = kerr.IsRetriable(err) || timedOut
-		b.QuorumError = toProbeError(err)
-	}
-}
-
-// parseQuorumResponse returns the quorum from a response, which holds exactly one partition unless it is an error.
-func parseQuorumResponse(response *kmsg.DescribeQuorumResponse) (*metadataQuorum, error) {
-	var quorum *metadataQuorum
-	err := kerr.ErrorForCode(response.ErrorCode)
-
-	for _, topic := range response.Topics {
-		for _, partition := range topic.Partitions {
-			if len(partition.CurrentVoters) > maxMetadataEntries {
-				return nil, unusableResponseError(fmt.Sprintf("it lists more than %d voters", maxMetadataEntries))
-			}
-			err = cmp.Or(err, kerr.ErrorForCode(partition.ErrorCode))
-
-			quorum = &metadataQuorum{Leader: partition.LeaderID, Epoch: partition.LeaderEpoch}
-			for _, voter := range partition.CurrentVoters {
-				quorum.Voters = append(quorum.Voters, quorumVoter{
-					ID:             voter.ReplicaID,
-					LogEndOffset:   voter.LogEndOffset,
-					LastFetchMs:    voter.LastFetchTimestamp,
-					LastCaughtUpMs: voter.LastCaughtUpTimestamp,
-				})
-			}
-			slices.SortStableFunc(quorum.Voters, func(a, b quorumVoter) int { return cmp.Compare(a.ID, b.ID) })
-		}
-	}
-
-	if err != nil {
-		return nil, err
-	}
-	if quorum == nil {
-		return nil, unusableResponseError("the response is empty")
-	}
-	return quorum, nil
 }
 
 // resolveAdvertisedName resolves the name that the broker advertises to clients, and stores the addresses in b.

@@ -17,21 +17,11 @@ func (b *brokerData) fetchReassignments(ctx context.Context, network checks.Netw
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 
-	conn, err := network.Dial(ctx, "tcp", address)
-	if err != nil {
-		return
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-
-	client, err := newBrokerClient(conn)
-	if err != nil {
-		return
-	}
-
 	// A request that names no topics returns all of them.
 	response := kmsg.NewPtrListPartitionReassignmentsResponse()
-	err = client.roundTrip(kmsg.NewPtrListPartitionReassignmentsRequest(), response)
+	err := withNewClient(ctx, network, address, func(client *brokerClient) error {
+		return client.roundTrip(kmsg.NewPtrListPartitionReassignmentsRequest(), response)
+	})
 	if err != nil || kerr.ErrorForCode(response.ErrorCode) != nil {
 		return
 	}

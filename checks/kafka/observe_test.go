@@ -574,6 +574,7 @@ func TestSlowObserveMany(t *testing.T) {
 	})
 
 	require.Less(t, allocated, uint64(128<<20))
+	require.True(t, observations.IsTooLarge)
 	require.Contains(t, observations.Contact.Words,
 		"it lists 300000 brokers, partitions and replicas, but the limit is 100000")
 }

@@ -14,21 +14,63 @@ import (
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
 var (
-	showJournalCommand    = shell.Commandf("journalctl -u %s -n 50", programs.Kafka.UnitFile())
-	showStatusCommand     = shell.Commandf("systemctl status %s\n%s", programs.Kafka.UnitFile(), showJournalCommand)
-	showClusterIDCommand  = shell.Commandf("grep cluster.id %s/meta.properties", kafkaDataDir)
-	showBrokerIDCommand   = showPropertiesCommand("node.id|broker.id")
-	describeTopicsCommand = shell.Commandf("/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe")
+	showJournalCommand   = shell.Commandf("journalctl -u %s -n 50", programs.Kafka.UnitFile())
+	showStatusCommand    = shell.Commandf("systemctl status %s\n%s", programs.Kafka.UnitFile(), showJournalCommand)
+	showClusterIDCommand = shell.Commandf("grep cluster.id %s/meta.properties", kafkaDataDir)
+	showBrokerIDCommand  = showPropertiesCommand("node.id|broker.id")
 
-	listReassignmentsCommand = shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --list")
+	useOwnToolsRemedy = checks.Fixf("Check a cluster of this size with Kafka's own tools, kafka-topics.sh and kafka-metadata-quorum.sh.")
 
 	readMissingBrokerLogRemedy = checks.Fixf("Check the status and log of each broker that is missing from the list of in-sync replicas (the Isr column).").
 					Inspect("%s", showStatusCommand)
 )
+
+// localBrokerAddress is where Kafka's tools find the broker on one of Carbonio's nodes.
+const localBrokerAddress = "127.0.0.1:9092"
+
+// toolAddress returns the broker's address for a command of Kafka's tools. A typed cluster may have any port.
+func (c clusterState) toolAddress() string {
+	if remote.HasTypedServers(c.scope) && len(c.responding) > 0 {
+		return c.responding[0].server().String()
+	}
+	return localBrokerAddress
+}
+
+func describeTopicsCommand(address string) shell.Command {
+	return shell.Commandf("/opt/kafka/bin/kafka-topics.sh --bootstrap-server %s --describe", address)
+}
+
+func listReassignmentsCommand(address string) shell.Command {
+	return shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s --list", address)
+}
+
+func listUnhealthyPartitionsRemedy(address string) checks.Remedy {
+	return checks.Fixf("On a broker, list the partitions that are out of sync.").
+		Inspect("%s --under-replicated-partitions", describeTopicsCommand(address)).
+		Then(readMissingBrokerLogRemedy)
+}
+
+func listTransactionLogRemedy(address string) checks.Remedy {
+	return checks.Fixf("On a broker, list the replicas of the transaction log.").
+		Inspect("%s --topic %s", describeTopicsCommand(address), transactionLogTopic).
+		Then(readMissingBrokerLogRemedy)
+}
+
+func findLaggingReplicasRemedy(address string) checks.Remedy {
+	return checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until those replicas have caught up.").
+		Inspect("%s --under-replicated-partitions", describeTopicsCommand(address))
+}
+
+// checkControllersRemedy returns the remedy for separate controllers that do not work. Carbonio has no unit for them.
+func checkControllersRemedy(names []string) checks.Remedy {
+	return checks.Fixf("Check that Kafka's controller runs on %s and can reach the other controllers, and read its log.", english.List(names)).
+		Or(checks.Fixf("Check that every controller runs and can reach the others, and read its log."))
+}
 
 // showPropertiesCommand returns the command that prints some keys of server.properties. They are separated by "|".
 func showPropertiesCommand(keys shell.Format) shell.Command {
@@ -106,8 +148,8 @@ func reformatCommand(clusterID string) shell.Command {
 
 // controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
 func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks.Remedy {
-	if remote.HasTypedServers(c.scope) {
-		// The controllers' hosts and port are unknown.
+	if remote.HasTypedServers(c.scope) || c.hasSeparateControllers() {
+		// The controllers need not be on Carbonio's hosts and port.
 		goal := checks.Fixf("Check that every controller runs and that the brokers can reach it, and read Kafka's log.")
 		return cluster.RunOnMembers(goal, xslices.Filter(brokers, brokerState.hasHost), showJournalCommand).AsReadOnly().Or(goal)
 	}
@@ -138,12 +180,12 @@ func connectToControllerCommand(node string) shell.Command {
 // addReplicasRemedy returns the commands that give each partition a second replica, on the broker with the next ID.
 // It returns nil if there are too many partitions to paste, or if a broker ID is unknown.
 func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Remedy {
-	const maxPartitions = 24
+	const maxPasted = 24
 	const planFile = "carbonio-check-reassignment.json"
 
 	ids := xslices.Map(c.responding, func(b brokerState) int32 { return b.ID })
 	slices.Sort(ids)
-	if len(unreplicated) > maxPartitions || len(ids) < carbonioReplicationFactor || ids[0] < 0 {
+	if len(unreplicated) > maxPasted || len(ids) < carbonioReplicationFactor || ids[0] < 0 {
 		return nil
 	}
 
@@ -165,6 +207,6 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 	return checks.Fixf("Create and run a reassignment plan that adds a second replica to each partition. Kafka copies the "+
 		"partitions in the background.").
 		RunOn(node, "cat > %s <<'EOF' &&\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF\n%s", planFile, shell.Join(",\n", assignments...),
-			shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
-				node, c.responding[0].port(), planFile))
+			shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s --reassignment-json-file %s --execute",
+				c.responding[0].server().String(), planFile))
 }

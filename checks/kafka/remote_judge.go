@@ -3,7 +3,6 @@ package kafka
 // This file has the findings that only a remote run has; see the package remoteview.
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,16 +17,14 @@ import (
 )
 
 func silenceOf(broker brokerState) remoteview.Silence {
-	silence := remoteview.Silence{Node: broker.Node(), HasAnswered: len(broker.RequiredSecurity) > 0 || broker.Contact.State == peer.Open}
+	silence := remoteview.Silence{Node: broker.Node(), HasAnswered: broker.runsKafka()}
 	switch {
 	case !broker.hasHost():
 		silence.Problem = "has no usable address"
 	case broker.Target.Address == "":
 		silence.Problem = remoteview.DoesNotResolve
-	case len(broker.RequiredSecurity) > 0:
+	case broker.runsKafka():
 		silence.Problem = broker.describeProblem()
-	case broker.Contact.State == peer.Open:
-		silence.Problem = fmt.Sprintf("on port %d, which may be a controller's, %s", broker.port(), broker.describeProblem())
 	default:
 		return remoteview.NewSilence(broker.Node(), broker.port(), broker.Contact)
 	}
@@ -40,17 +37,30 @@ func describeSilences(brokers []brokerState) string {
 
 // explainMissingAnswer returns the reason why no broker has returned its metadata.
 func (c clusterState) explainMissingAnswer() checks.Finding {
+	unknownBecauseOf := func(broker brokerState) checks.Finding {
+		return brokersCheck.Unknown(c, remoteview.GroupTarget, "the state of Kafka is unknown, because %s", silenceOf(broker))
+	}
+
+	if i := slices.IndexFunc(c.Members, func(b brokerState) bool { return b.IsTooLarge }); i >= 0 {
+		return unknownBecauseOf(c.Members[i]).WithRemedy(useOwnToolsRemedy)
+	}
 	for _, broker := range c.Members {
 		switch {
 		case len(broker.RequiredSecurity) > 0:
-			return brokersCheck.Unknown(c, remoteview.GroupTarget, "the state of Kafka is unknown, because %s", silenceOf(broker)).
+			return unknownBecauseOf(broker).
 				WithRemedy(checks.Fixf("Name a PLAINTEXT listener with --servers HOST:PORT. Like Carbonio, carbonio-check uses " +
 					"neither TLS nor a login for Kafka."))
 		case !c.isSilent(broker):
 			return brokersCheck.UnknownFromProbe(broker, remoteview.GroupTarget)
 		}
 	}
-	return remoteview.NoAnswer(brokersCheck, c, remote.Kafka, xslices.Map(c.Members, silenceOf))
+
+	finding := remoteview.NoAnswer(brokersCheck, c, remote.Kafka, xslices.Map(c.Members, silenceOf))
+	if slices.ContainsFunc(c.Members, func(b brokerState) bool { return b.IsController }) {
+		return finding.WithRemedy(checks.Fixf("Name a running broker and its port for clients with --servers HOST:PORT. " +
+			"The controllers are checked through the brokers."))
+	}
+	return finding
 }
 
 // judgeSilentBroker returns the findings of the checks that need the broker's own answer.
@@ -80,8 +90,11 @@ func (c clusterState) judgeSilentBroker(broker brokerState) []checks.Finding {
 func (c clusterState) reportLostBroker(broker brokerState) checks.Finding {
 	node := broker.Node()
 	isExpected := slices.ContainsFunc(c.expectedIDs(), func(id int32) bool { return c.nodeName(id) == node })
+	fenced := slices.IndexFunc(c.fenced, func(endpoint brokerEndpoint) bool { return c.nodeName(endpoint.ID) == node })
 
 	switch {
+	case !broker.hasHost() && fenced >= 0:
+		return c.reportFencedBroker(c.fenced[fenced])
 	case !broker.hasHost():
 		return brokersCheck.Fail(c, node, "Kafka's %s is down, according to the other brokers", node).
 			WithRemedy(checks.Fixf("Check Kafka's status and log on the server with that ID. The cluster does not report its host."))
@@ -103,7 +116,7 @@ func (c clusterState) judgeEndpointRemotely(broker brokerState, endpoint brokerE
 	isUnreachable := led > 0 && !followersInSync && len(c.lost) == 0
 
 	switch {
-	case remote.NormalizeHost(endpoint.Host) == node:
+	case remote.NormalizeHost(endpoint.Host) == remote.HostOf(node):
 	case broker.resolvesElsewhere() && isUnreachable:
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s advertises %s, and no other broker replicates from it", node, endpoint.Host)
@@ -118,7 +131,19 @@ func (c clusterState) judgeEndpointRemotely(broker brokerState, endpoint brokerE
 
 // completeRemoteFindings returns the findings with one entry for a lost quorum, and one for what cannot be read.
 func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks.Finding {
+	// These checks' own remedies have Carbonio's port.
+	remedyAt := map[*checks.Check]func(address string) checks.Remedy{
+		partitionsCheck:       listUnhealthyPartitionsRemedy,
+		transactionLogCheck:   listTransactionLogRemedy,
+		failureToleranceCheck: findLaggingReplicasRemedy,
+	}
+
 	for i, finding := range findings {
+		if remedy := remedyAt[finding.Check]; remedy != nil && finding.Status == checks.Fail {
+			finding.Remedy = finding.Remedy.Or(remedy(c.toolAddress()))
+			findings[i] = finding
+		}
+
 		switch {
 		case finding.Check == quorumCheck:
 			findings[i] = c.completeQuorumFinding(finding)
@@ -147,7 +172,9 @@ func (c clusterState) completeQuorumFinding(finding checks.Finding) checks.Findi
 	switch {
 	case c.mode == modeZooKeeper:
 		return remoteview.NotChecked(finding, "ZooKeeper's quorum", remoteview.OnlyOnNode)
-	case finding.Status == checks.Fail && c.lacksQuorum() && len(silent) > 0:
+	case len(c.controllersSeenDown()) > 0:
+		return finding
+	case finding.Status == checks.Fail && c.lacksQuorum() && len(silent) > 0 && !c.hasSeparateControllers():
 		remedy := checks.Fixf("Find out whether Kafka runs on %s. If it does, check the connections from %s.",
 			english.List(cluster.NodeNames(silent)), english.List(cluster.NodeNames(c.responding)))
 		return finding.
@@ -162,10 +189,12 @@ func (c clusterState) explainUnknownFindings() (cause checks.Finding, isKnown bo
 	unconfirmed := cluster.Poll(c.silentBrokers(), c.isListedAsAlive).Unseen
 
 	switch {
-	case c.isElecting():
-		return quorumCheck.Unknown(c, remoteview.GroupTarget, "no Kafka controller is responding, so an election may be in progress").
-			Got("%s", describeSilences(c.silentBrokers())).
-			WithRemedy(checks.Fixf("Run the check again in a minute. If the result stays, read the brokers' logs.")), true
+	case c.isControllerLate():
+		finding := c.unknownWithLateController(remoteview.GroupTarget)
+		if silent := c.silentBrokers(); len(silent) > 0 {
+			finding = finding.WithEvidence("silent", "%s", describeSilences(silent))
+		}
+		return finding, true
 	case !c.listsAllTopics():
 		return brokersCheck.Unknown(c, remoteview.GroupTarget, "Kafka's ACLs may hide a part of its state from a client without a login").
 			Want("Describe and DescribeConfigs for User:ANONYMOUS on the cluster and all topics, and a response from every broker").

@@ -5,9 +5,9 @@ package kafka
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
@@ -27,15 +27,23 @@ func (c clusterState) isOutOfReach(broker brokerState) bool {
 // isListedAsAlive returns the cluster's own answer about a silent broker. Without a quorum, the brokers repeat their last
 // list. They do not show whether ZooKeeper has one, so that is assumed only if most of them respond.
 func (c clusterState) isListedAsAlive(broker brokerState) cluster.Tristate {
-	isListed := slices.ContainsFunc(c.liveIDs(), func(id int32) bool { return c.nodeName(id) == broker.Node() })
+	isListed := c.isListed(broker)
 
 	switch {
-	case c.isElecting() && !isListed:
+	case c.isControllerLate() && !isListed:
 		return cluster.No
 	case c.lacksQuorum(), isListed && c.mode == modeZooKeeper && !c.doMostRespond():
 		return cluster.Unknown
 	}
-	return cluster.FromBool(isListed)
+	return cluster.FromBool(isListed && !c.hasJustStopped(broker))
+}
+
+// hasJustStopped reports whether a voting broker refuses connections, and the leader misses its fetches too. That shows
+// some seconds before the cluster stops listing it.
+func (c clusterState) hasJustStopped(broker brokerState) bool {
+	return broker.Contact.State == peer.Refused && c.quorum != nil && slices.ContainsFunc(c.quorum.Voters, func(voter quorumVoter) bool {
+		return c.nodeName(voter.ID) == broker.Node() && c.quorum.hasMissedFetches(voter)
+	})
 }
 
 // lacksQuorum reports whether the responding brokers have no controller that can change the metadata. Before Kafka 3.7, a
@@ -55,7 +63,13 @@ func (c clusterState) liveIDs() []int32 {
 	return xslices.SortedUnique(ids)
 }
 
-// expectedIDs returns the brokers that should run: the live ones, those with replicas, and the voters if brokers vote.
+// isListed reports whether the cluster lists the broker as alive, however old that list is.
+func (c clusterState) isListed(broker brokerState) bool {
+	return slices.ContainsFunc(c.liveIDs(), func(id int32) bool { return c.nodeName(id) == broker.Node() })
+}
+
+// expectedIDs returns the brokers that should run: the live ones, those that vote or hold replicas, and the fenced ones
+// that are members.
 func (c clusterState) expectedIDs() []int32 {
 	ids := c.liveIDs()
 	for _, broker := range c.responding {
@@ -65,14 +79,17 @@ func (c clusterState) expectedIDs() []int32 {
 			}
 		}
 	}
-	if c.quorum != nil && !c.hasSeparateControllers() {
-		ids = append(ids, xslices.Map(c.quorum.Voters, func(voter quorumVoter) int32 { return voter.ID })...)
+	for _, id := range c.voterIDs() {
+		if !slices.Contains(c.separateControllers, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, endpoint := range c.fenced {
+		if c.isMember(c.nodeName(endpoint.ID)) {
+			ids = append(ids, endpoint.ID)
+		}
 	}
 	return xslices.SortedUnique(ids)
-}
-
-func (c clusterState) hasSeparateControllers() bool {
-	return !slices.ContainsFunc(c.responding, func(b brokerState) bool { return strings.Contains(b.Roles, controllerRole) })
 }
 
 // wasNamed reports whether the user has named the broker, with --servers or in the inventory.
@@ -82,15 +99,27 @@ func (c clusterState) wasNamed(broker brokerState) bool {
 }
 
 // withoutAliases returns each broker of a run with --servers once. A typed server may be a tunnel or a load balancer for a
-// broker that the cluster lists under another name. That name is kept if the broker responds under it.
+// broker that the cluster lists under another name. That name is kept if the broker responds under it. Of several typed
+// addresses of one broker, the one that the cluster lists is kept, or else the first.
 func (c clusterState) withoutAliases() []brokerState {
 	isAliasOf := func(typed, listed brokerState) bool {
 		return c.wasNamed(typed) && !c.wasNamed(listed) && typed.hasResponded() && typed.Target.Ask.ID == "" &&
 			listed.Target.Ask.ID == strconv.Itoa(int(typed.ID)) && !c.isInOtherCluster(typed)
 	}
 
-	return slices.DeleteFunc(slices.Clone(c.Members), func(broker brokerState) bool {
-		return slices.ContainsFunc(c.Members, func(other brokerState) bool {
+	repeats := func(broker, other brokerState) bool {
+		isSame := broker.Listeners != "" && broker.Listeners == other.Listeners && broker.ID == other.ID && broker.ClusterID == other.ClusterID
+		if isListed := other.Target.Ask.ID != ""; isListed != (broker.Target.Ask.ID != "") {
+			return isSame && isListed
+		}
+		return isSame && other.Node() < broker.Node()
+	}
+
+	members := slices.DeleteFunc(slices.Clone(c.Members), func(broker brokerState) bool {
+		return slices.ContainsFunc(c.Members, func(other brokerState) bool { return repeats(broker, other) })
+	})
+	return slices.DeleteFunc(slices.Clone(members), func(broker brokerState) bool {
+		return slices.ContainsFunc(members, func(other brokerState) bool {
 			return isAliasOf(broker, other) && other.hasResponded() || isAliasOf(other, broker) && !broker.hasResponded()
 		})
 	})
@@ -106,9 +135,21 @@ func (c *clusterState) acceptOwnIDs() {
 	}
 }
 
+// setAsideOtherListeners sets aside the typed servers that require TLS or a login, and are none of the listed addresses. The
+// cluster lists all of its brokers for the listener that has answered, so each of them would count twice.
+func (c *clusterState) setAsideOtherListeners() {
+	isOtherListener := func(b brokerState) bool { return len(b.RequiredSecurity) > 0 && b.Target.Ask.ID == "" }
+	if remote.HasTypedServers(c.scope) && len(c.responding) > 0 {
+		c.unmatched = xslices.Filter(c.Members, isOtherListener)
+		c.Members = slices.DeleteFunc(c.Members, isOtherListener)
+	}
+}
+
 // matchMembersToCluster adds a member for each expected broker that has none, because its host is unknown. It sets aside
 // the named servers that are silent and may be one of the brokers under another name, so that none counts twice.
 func (c *clusterState) matchMembersToCluster() {
+	c.setAsideOtherListeners()
+
 	liveIDs, expectedIDs := c.liveIDs(), c.expectedIDs()
 	isUnmatched := func(broker brokerState) bool {
 		return c.isSilent(broker) && broker.Target.Ask.ID == "" &&
@@ -130,24 +171,12 @@ func (c *clusterState) matchMembersToCluster() {
 
 	for _, id := range homeless[:min(len(homeless), remote.MaxServers)] {
 		broker := brokerState{isKnownOnlyByID: true}
-		broker.Target.Node = "broker " + strconv.Itoa(int(id))
+		broker.Target.Node = c.nameOfUnprobedBroker(id)
 		c.nodeByID[id] = broker.Node()
 		c.Members = append(c.Members, broker)
 	}
 	if slices.ContainsFunc(c.Members, isSilentUnderOtherName) {
-		c.unmatched = unmatched
+		c.unmatched = append(c.unmatched, unmatched...)
 		c.Members = slices.DeleteFunc(c.Members, isUnmatched)
-	}
-}
-
-// nameSeparateControllers keeps the voters that are no brokers from being shown as such.
-func (c *clusterState) nameSeparateControllers() {
-	if c.quorum == nil {
-		return
-	}
-	for _, voter := range c.quorum.Voters {
-		if c.nodeByID[voter.ID] == "" {
-			c.nodeByID[voter.ID] = "controller " + strconv.Itoa(int(voter.ID))
-		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 func TestOnlyReadingRequestsCanBeSent(t *testing.T) {
 	names := xslices.Map(slices.Collect(maps.Keys(responseFormats)), kmsg.NameForKey)
 	require.ElementsMatch(t, []string{
-		"ApiVersions", "Metadata", "DescribeConfigs", "DescribeLogDirs", "DescribeQuorum",
+		"ApiVersions", "Metadata", "DescribeConfigs", "DescribeLogDirs", "DescribeQuorum", "DescribeCluster",
 		"ListPartitionReassignments", "SASLHandshake",
 	}, names)
 

@@ -3,15 +3,16 @@ package kafka
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/remote"
-	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -31,7 +32,8 @@ type brokerResult = checks.ProbeResult[brokerParams, brokerData]
 type brokerState struct {
 	brokerResult
 	brokerData
-	// isKnownOnlyByID is set in a remote run for a broker that could not be probed, and has a name such as "broker 3".
+	// isKnownOnlyByID is set in a remote run for a broker that was not probed. It has a name such as "broker 3", unless
+	// the cluster lists it as fenced.
 	isKnownOnlyByID bool
 }
 
@@ -46,11 +48,23 @@ func (b brokerState) Node() string { return b.Target.Node }
 // hasResponded reports whether the broker returned its metadata.
 func (b brokerState) hasResponded() bool { return b.ClusterID != "" }
 
-// isDown reports whether the probe's connection failed or gave no usable response.
-// It returns false if the probe could not run at all, because the broker's state is then unknown.
-func (b brokerState) isDown() bool { return b.Contact != peer.Contact{} }
+// isDown reports whether the probe's connection failed or gave no usable response. It returns false if the probe could
+// not run at all, or has met its own limit, because the broker's state is then unknown.
+func (b brokerState) isDown() bool { return b.Contact != peer.Contact{} && !b.IsTooLarge }
+
+// runsKafka reports whether the port has answered as Kafka does, with or without metadata.
+func (b brokerState) runsKafka() bool {
+	return b.hasResponded() || len(b.RequiredSecurity) > 0 || b.Contact.State == peer.Open
+}
 
 func (b brokerState) hasHost() bool { return !b.isKnownOnlyByID }
+
+// isOnHost reports whether the broker was queried under the name, or at one of the addresses.
+func (b brokerState) isOnHost(host string, addresses ...netip.Addr) bool {
+	queried, err := netip.ParseAddrPort(b.Target.Address)
+	return strings.EqualFold(remote.HostOf(b.Node()), host) ||
+		err == nil && (queried.Addr().String() == host || slices.Contains(addresses, queried.Addr()))
+}
 
 // port returns the port on which the broker was queried.
 func (b brokerState) port() int {
@@ -58,6 +72,11 @@ func (b brokerState) port() int {
 		return int(address.Port())
 	}
 	return brokerPort
+}
+
+// server returns the name and the port under which the broker was queried.
+func (b brokerState) server() remote.Server {
+	return remote.Server{Host: remote.HostOf(b.Node()), Port: b.port()}
 }
 
 func (b brokerState) isFullyObserved() bool { return b.Proof().IsComplete() }
@@ -95,7 +114,17 @@ type clusterState struct {
 	quorum *metadataQuorum
 	// controllerUnreachable is set if at least one broker got no response from the KRaft controllers.
 	controllerUnreachable bool
+	// voterEndpoints holds the voters' addresses, as far as a broker has named them.
+	voterEndpoints []voterEndpoint
+	// separateControllers holds the IDs of the voters that are no brokers.
+	separateControllers []int32
+	// isQuorumLost is set if no controller responds and most voters are down.
+	isQuorumLost bool
 
+	// fenced holds the brokers that the cluster has registered, but does not list as alive.
+	fenced []brokerEndpoint
+
+	// nodeByID names the brokers and the separate controllers.
 	nodeByID map[int32]string
 	// partitions holds every partition that a broker listed, sorted by topic and number.
 	partitions []partitionState
@@ -124,22 +153,26 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 		}
 	}
 
-	// A slow broker may be the controller, whose answers then come too late although the quorum exists.
-	if slices.ContainsFunc(c.responding, func(b brokerState) bool { return b.ResponseTimes.AreSlow(responsetime.MemberLimit) }) {
-		c.controllerUnreachable = false
-	}
-
 	// If no broker reports its mode, the Carbonio release decides.
 	if c.mode == "" && !scope.Release.Before(platform.Release25_9) {
 		c.mode = modeKRaft
 	}
 
 	// The order of these assignments matters, because each may read the fields that were set before it.
+	c.fenced = c.collectFencedBrokers()
+	c.voterEndpoints = c.collectVoterEndpoints()
+	c.separateControllers = xslices.Filter(c.voterIDs(), c.isSeparateController)
+	c.Members = slices.DeleteFunc(slices.Clone(c.Members), c.isControllerOnly)
+
 	c.nodeByID = c.mapIDsToNodes()
+	c.matchFencedBrokers()
 	if remote.IsRun(scope) {
 		c.matchMembersToCluster()
-		c.nameSeparateControllers()
 	}
+	c.nameFencedReplicaHolders()
+	c.nameSeparateControllers()
+
+	c.isQuorumLost = c.quorum == nil && c.controllerUnreachable && c.areMostVotersDown()
 	c.lost = xslices.Filter(c.Members, func(broker brokerState) bool {
 		return c.isAlive(broker) == cluster.No || broker.isDown() && !c.isSilent(broker) && c.quorum == nil
 	})
@@ -193,6 +226,21 @@ func (c clusterState) mapIDsToNodes() map[int32]string {
 // nodeName returns the node of a broker ID, or "broker 7" if the node is unknown.
 func (c clusterState) nodeName(id int32) string {
 	return cmp.Or(c.nodeByID[id], fmt.Sprintf("broker %d", id))
+}
+
+// unusedName returns a name for a server that is no member: its host, or HOST:PORT if the host is shared. It returns ""
+// if the host is invalid, or if a broker has that name.
+func (c clusterState) unusedName(server remote.Server, isHostShared bool) string {
+	names := slices.Concat(cluster.NodeNames(c.Members), slices.Collect(maps.Values(c.nodeByID)))
+	isOnHost := func(name string) bool { return strings.EqualFold(remote.HostOf(name), server.Host) }
+
+	switch {
+	case server.Host == "", slices.Contains(names, server.String()):
+		return ""
+	case isHostShared, slices.ContainsFunc(names, isOnHost):
+		return server.String()
+	}
+	return server.Host
 }
 
 // sortedNodeNames returns the nodes of the broker IDs. The result is never nil.
@@ -284,10 +332,14 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 		return alive
 	}
 
-	if c.quorum == nil && !c.controllerUnreachable || c.isElecting() {
+	if c.quorum == nil && !c.isQuorumLost {
 		return cluster.Unknown
 	}
 	if c.quorum == nil || c.quorum.Leader < 0 {
+		if c.hasSeparateControllers() {
+			return cluster.Unknown
+		}
+
 		// If the lost brokers alone explain why there is no leader, the others need no repair.
 		if 2*len(c.lost) >= len(c.Members) && !slices.Contains(cluster.NodeNames(c.lost), broker.Node()) {
 			return alive
@@ -304,22 +356,20 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 	return alive
 }
 
-// isElecting reports whether the brokers may be about to switch to a new KRaft controller. That is the case if a broker
-// is down and no controller responds, but most brokers do respond. The switch can be slow: if the old controller hangs,
-// the brokers keep querying it for most of a minute.
-func (c clusterState) isElecting() bool {
-	return c.quorum == nil && c.controllerUnreachable && c.doMostRespond() && len(c.lost)+len(c.silentBrokers()) > 0
+// isControllerLate reports whether no controller responds although the quorum may exist. The controller may be overloaded,
+// or the brokers may be about to switch to a new one. If the old one hangs, they keep querying it for most of a minute.
+func (c clusterState) isControllerLate() bool {
+	return c.quorum == nil && c.controllerUnreachable && !c.isQuorumLost
 }
 
 func (c clusterState) doMostRespond() bool { return 2*len(c.responding) > len(c.Members) }
 
 // voterNodes returns the sorted nodes of the KRaft voters. The result is empty if the quorum is unknown.
 func (c clusterState) voterNodes() []string {
-	var ids []int32
-	if c.quorum != nil {
-		ids = xslices.Map(c.quorum.Voters, func(voter quorumVoter) int32 { return voter.ID })
+	if c.quorum == nil {
+		return nil
 	}
-	return c.sortedNodeNames(ids)
+	return c.sortedNodeNames(c.voterIDs())
 }
 
 // reportedController returns the node that the broker reports as the controller.

@@ -27,6 +27,8 @@ type brokerClient struct {
 	lastCorrelationID int32
 	// formats holds, for each API key, the best version that both sides support.
 	formats map[int16]responseFormat
+	// isController is set if the port is a KRaft controller's listener, which serves no metadata.
+	isController bool
 }
 
 // A responseFormat describes the structure of a response in one version of the protocol.
@@ -43,7 +45,8 @@ type responseFormat struct {
 }
 
 // responseFormats holds the supported formats for each API key, best version first. Kafka has supported them since
-// 2.6. The exception is DescribeQuorum with timestamps, which came with 3.3, the first production release of KRaft.
+// 2.6. The exceptions are DescribeQuorum with timestamps, which came with 3.3, the first production release of KRaft,
+// and DescribeCluster with fenced brokers, which came with 4.0.
 // The client can send no other requests. All of these only read: none creates a topic or joins a group.
 var responseFormats = map[int16][]responseFormat{
 	int16(kmsg.ApiVersions):     {{0, "2[222]"}},
@@ -51,7 +54,8 @@ var responseFormats = map[int16][]responseFormat{
 	int16(kmsg.DescribeConfigs): {{3, "4[2s1s[ss111[ss1]1s]]"}},
 	int16(kmsg.DescribeLogDirs): {{4, "42{2S{S{4881t}t}88t}t"}, {3, "42{2S{S{4881t}t}t}t"}, {1, "4[2s[s[4881]]]"}},
 	int16(kmsg.SASLHandshake):   {{1, "2[s]"}},
-	int16(kmsg.DescribeQuorum):  {{1, "2{S{42448{4888t}{4888t}t}t}t"}},
+	int16(kmsg.DescribeQuorum):  {{2, "2S{S{42S448{488888t}{488888t}t}t}{4{SS2t}t}t"}, {1, "2{S{42448{4888t}{4888t}t}t}t"}},
+	int16(kmsg.DescribeCluster): {{2, "42S1S4{4S4S1t}4t"}},
 
 	int16(kmsg.ListPartitionReassignments): {{0, "42S{S{4{4}{4}{4}t}t}t"}},
 }
@@ -59,6 +63,8 @@ var responseFormats = map[int16][]responseFormat{
 var (
 	errWrongProtocol     = errors.New("it does not use the Kafka protocol")
 	errMalformedResponse = fmt.Errorf("its response is malformed, so %w", errWrongProtocol)
+
+	errTooLarge = unusableResponseError("its response is too large for carbonio-check")
 )
 
 // An unusableResponseError means that the broker speaks the Kafka protocol, but the probe cannot use its response.
@@ -92,6 +98,11 @@ func newBrokerClient(conn net.Conn) (*brokerClient, error) {
 			}
 		}
 	}
+
+	offersMetadata := slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
+		return api.ApiKey == int16(kmsg.Metadata)
+	})
+	client.isController = !offersMetadata && client.supports(kmsg.DescribeQuorum)
 	return client, kerr.ErrorForCode(response.ErrorCode)
 }
 
@@ -138,6 +149,11 @@ func readResponse(r io.Reader, correlationID int32) ([]byte, error) {
 	var size uint32
 	if err := binary.Read(r, binary.BigEndian, &size); err != nil {
 		return nil, err
+	}
+
+	// A server that has answered an earlier request is known to be Kafka.
+	if size > maxResponseBytes && correlationID > 1 {
+		return nil, fmt.Errorf("%w: it claims to have %d bytes, but the limit is %d", errTooLarge, size, maxResponseBytes)
 	}
 	if size < 4 || size > maxResponseBytes {
 		return nil, fmt.Errorf("its response claims to have %d bytes, so %w", size, errWrongProtocol)

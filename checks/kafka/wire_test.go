@@ -23,6 +23,7 @@ var newResponseByKey = map[int16]func() kmsg.Response{
 	int16(kmsg.DescribeConfigs): func() kmsg.Response { return kmsg.NewPtrDescribeConfigsResponse() },
 	int16(kmsg.DescribeLogDirs): func() kmsg.Response { return kmsg.NewPtrDescribeLogDirsResponse() },
 	int16(kmsg.SASLHandshake):   func() kmsg.Response { return kmsg.NewPtrSASLHandshakeResponse() },
+	int16(kmsg.DescribeCluster): func() kmsg.Response { return kmsg.NewPtrDescribeClusterResponse() },
 	int16(kmsg.DescribeQuorum):  func() kmsg.Response { return kmsg.NewPtrDescribeQuorumResponse() },
 
 	int16(kmsg.ListPartitionReassignments): func() kmsg.Response { return kmsg.NewPtrListPartitionReassignmentsResponse() },
