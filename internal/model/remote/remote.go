@@ -90,14 +90,6 @@ func (c Cluster) Members(topology platform.Topology) []platform.Node {
 	return topology.NodesWith(c.Component)
 }
 
-// Port returns the port of --servers, or else the default.
-func (c Cluster) Port(scope checks.Scope) int {
-	if i := slices.IndexFunc(scope.Topology.Nodes, IsTyped); i >= 0 {
-		return c.PortOn(scope.Topology.Nodes[i])
-	}
-	return c.DefaultPort
-}
-
 // PortOn returns the port on which a member is queried, in any run.
 func (c Cluster) PortOn(node platform.Node) int { return cmp.Or(node.Port, c.DefaultPort) }
 

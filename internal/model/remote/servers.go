@@ -15,9 +15,6 @@ import (
 // MaxServers limits the members of a cluster in a remote run. Carbonio's clusters have two or three.
 const MaxServers = 64
 
-// ErrSharedHost is the reason for refusing a cluster with several members on one host.
-var ErrSharedHost = errors.New("several members on one host are not supported, because a member is identified by its host")
-
 // Servers is the value of --servers.
 type Servers struct {
 	Cluster Cluster
