@@ -407,7 +407,7 @@ var csnCheck = &checks.Check{
 			"installer's, and another master has some. Otherwise it exports both, and you decide.",
 		"A server that only polls for changes (refreshOnly) fails while a change waits for the next poll.",
 		"Without a login, stopped replication shows only once a change is missing.",
-		"contextCSN dates only the newest missing change and the last one that arrived, so changes may have been missing for " +
+		"The attribute contextCSN dates only the newest missing change and the last one that arrived, so changes may have been missing for " +
 			"longer than is shown. The dates are by the clock of the master that made the change, and an age is wrong by as " +
 			"much as that clock differs from the checking machine's.",
 		"With --servers, only one suffix is compared: the empty one, or else the first in alphabetical order that has a contextCSN.",
