@@ -16,8 +16,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeRecording judges a file of testdata/remote, which is the output of "observe postgres --servers" for Patroni 4.1.6.
-// It leaves out the observations of one node, unless that name is empty. The edits are pairs of an old and a new text.
+// judgeRecording judges a file of testdata/remote, which is the output of "observe postgres --servers" for Patroni 4.1.6,
+// unless its name says otherwise. It leaves out the observations of one node, unless that name is empty. The edits are pairs of an
+// old and a new text.
 func judgeRecording(t *testing.T, name, without string, edits ...string) ([]checks.Finding, []checks.Cluster) {
 	t.Helper()
 	content, err := os.ReadFile("testdata/remote/" + name + ".json")
@@ -74,14 +75,15 @@ func TestLostDCSWithTypedServers(t *testing.T) {
 		edits              []string
 		isOutage           bool
 	}{
-		"all members":                      {recording: "store-lost", isOutage: true},
-		"all members, as 0.8.0 saw them":   {recording: "store-lost-0.8.0", isOutage: true},
-		"the former leader and a replica":  {recording: "store-lost", without: "127.0.0.1:8010", isOutage: true},
-		"only the replicas":                {recording: "store-lost", without: "127.0.0.1:8008"},
-		"failsafe mode":                    {recording: "store-lost", edits: []string{unlocked, `"failsafe_mode_is_active":true`}},
-		"a replica follows another server": {recording: "store-lost", edits: []string{`"application_name":"postgresql2"`, `"application_name":"x"`}},
-		"the sender is a replica too":      {recording: "store-lost", edits: []string{`"replication":`, `"replication_state":"streaming","replication":`}},
-		"the leader has not stepped down":  {recording: "store-lost", edits: []string{`"replication":`, `"role":"primary","replication":`}},
+		"all members":                       {recording: "store-lost", isOutage: true},
+		"all members, as 0.8.0 saw them":    {recording: "store-lost-0.8.0", isOutage: true},
+		"the former leader and a replica":   {recording: "store-lost", without: "127.0.0.1:8010", isOutage: true},
+		"Patroni 3.0.2, one member stopped": {recording: "store-lost-3.0.2", isOutage: true},
+		"only the replicas":                 {recording: "store-lost", without: "127.0.0.1:8008"},
+		"failsafe mode":                     {recording: "store-lost", edits: []string{unlocked, `"failsafe_mode_is_active":true`}},
+		"a replica follows another server":  {recording: "store-lost", edits: []string{`"application_name":"postgresql2"`, `"application_name":"x"`}},
+		"the sender is a replica too":       {recording: "store-lost", edits: []string{`"replication":`, `"replication_state":"streaming","replication":`}},
+		"the leader has not stepped down":   {recording: "store-lost", edits: []string{`"replication":`, `"role":"primary","replication":`}},
 	}
 
 	for name, test := range tests {

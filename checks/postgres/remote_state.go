@@ -110,7 +110,9 @@ func (c clusterState) followsDemotedLeader() bool {
 	}
 	isAccountedFor := func(m clusterMember) bool {
 		isStopped := m.isPostgresDown() || m.Contact.State == peer.Refused && !m.hasOnlyPostgres()
-		return isDemoted(m) || c.replicationState(m) != "" || isStopped
+		// With an older Patroni, such as 3.0.2, only the member list shows under which name a replica streams.
+		isNamelessReplica := m.latestStatus().Patroni.Name == "" && c.hasLostDCS(m) && c.isLeader(m) == cluster.No
+		return isDemoted(m) || c.replicationState(m) != "" || isStopped || isNamelessReplica
 	}
 
 	return remote.IsRun(c.scope) && c.hasMemberWith(isDemoted) && xslices.All(c.Members, isAccountedFor) && !c.isFailsafeActive()
