@@ -57,7 +57,7 @@ func newDescriber(report Report) describer {
 	overview := report.overview()
 	return describer{
 		run:           report.Run,
-		shortNames:    english.ShortenNodeNames(report.AllNodeNames()),
+		shortNames:    english.ShortenNodeNames(slices.Concat(report.AllNodeNames(), report.Platform.memberNames())),
 		observedNodes: observed,
 		allNodes:      newNodeNameSet(report.AllNodeNames()),
 		entryNumbers:  overview.numbersByRef,

@@ -19,6 +19,14 @@ func newNodeNameSet(names []string) nodeNameSet {
 
 // namedIn returns the nodes whose names occur as words in the text, or nil.
 func (s nodeNameSet) namedIn(text string) []string {
-	words := strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(" \n:;,()", c) })
+	var words []string
+	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \n;,()", c) }) {
+		// A colon is part of the name of a member that shares its host, or has an IPv6 address.
+		if name := strings.TrimSuffix(word, ":"); s[name] {
+			words = append(words, name)
+		} else {
+			words = append(words, strings.Split(word, ":")...)
+		}
+	}
 	return xslices.Filter(words, func(word string) bool { return s[word] })
 }

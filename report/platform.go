@@ -77,3 +77,8 @@ func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
 func (p Platform) nodeNames() []string {
 	return xslices.Map(p.Nodes, func(node Node) string { return node.Name })
 }
+
+// memberNames returns the members of all clusters. Some are no nodes, such as Kafka's separate controllers.
+func (p Platform) memberNames() []string {
+	return slices.Concat(xslices.Map(p.Clusters, func(listed Cluster) []string { return listed.Members })...)
+}

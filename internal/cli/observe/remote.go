@@ -74,7 +74,12 @@ func (b scopeBuilder) buildForServers(ctx context.Context) (checks.Scope, error)
 }
 
 // noteAliases returns a note for each typed server that is no member of its own, because another name reaches the same one.
+// Kafka gets none, because such a server may be a controller, and its table of members is complete whatever was typed.
 func noteAliases(servers remote.Servers, topology platform.Topology) []string {
+	if servers.Cluster == remote.Kafka {
+		return nil
+	}
+
 	var notes []string
 	for _, server := range servers.List {
 		isServer := func(node platform.Node) bool {

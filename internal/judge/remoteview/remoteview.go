@@ -6,6 +6,7 @@ package remoteview
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 
@@ -41,7 +42,14 @@ func NewSilence(node string, port int, contact peer.Contact) Silence {
 	}
 }
 
-func (s Silence) String() string { return s.Node + " " + s.Problem }
+// String returns the member and its problem. It names the port only once.
+func (s Silence) String() string {
+	host, port, _ := net.SplitHostPort(s.Node) // After an error, the port is empty.
+	if port != "" && strings.Contains(s.Problem, "port "+port) {
+		return host + " " + s.Problem
+	}
+	return s.Node + " " + s.Problem
+}
 
 // OutOfReach returns the skip for a member that its cluster lists as up, although this machine has no answer from it.
 // The report shows one note for the member, however many checks skip it.

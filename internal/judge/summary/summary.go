@@ -85,7 +85,11 @@ func (s Subject) has(check *checks.Check, statuses ...checks.Status) bool {
 
 // ShortName returns the node's name without its domain, unless that would be ambiguous.
 func (s Subject) ShortName(node string) string {
-	return cmp.Or(english.ShortenNodeNames(platform.NodeNames(s.Scope.Topology.Nodes))[node], node)
+	names := platform.NodeNames(s.Scope.Topology.Nodes)
+	for _, listed := range s.clusters {
+		names = append(names, listed.Members...)
+	}
+	return cmp.Or(english.ShortenNodeNames(names)[node], node)
 }
 
 // On returns a suffix such as " on mbox1" or " on 3 nodes", or "" if only one node was checked.
