@@ -111,3 +111,25 @@ func TestLoadBalancerIsNoSecondBroker(t *testing.T) {
 	assert.Empty(t, judgement.Incidents.Open)
 	assert.Equal(t, platform.NodeNames(nodes), judgement.Clusters[0].Members)
 }
+
+func TestServerThatAnsweredIsNotDown(t *testing.T) {
+	for data, want := range map[string]string{
+		`{"contact": {"state": "open"}, "is_controller": true}`:            "as a controller, not as a broker",
+		`{"contact": {"state": "open"}, "is_too_large": true}`:             "more partitions than carbonio-check can read (about 14,000",
+		`{"contact": {"state": "hung-up"}, "requires": ["TLS"]}`:           "requires TLS",
+		`{"contact": {"state": "hung-up"}, "requires": ["SASL", "PLAIN"]}`: "requires a SASL login",
+	} {
+		for answering := range 3 {
+			run := asRemoteRun(checkstest.ReadCase(t, Module, "all_down"))
+			run.Observations[answering].Data = json.RawMessage(data)
+
+			judgement := judgeRun(t, run, "kafka")
+			require.Len(t, judgement.Incidents.Open, 1, data)
+			assert.Equal(t, runner.VerdictUndetermined, judgement.Verdict, data)
+
+			entry := checkstest.RenderFindings([]checks.Finding{judgement.Findings[judgement.Incidents.Open[0].Head.Finding]})
+			assert.Contains(t, entry, want)
+			assert.NotContains(t, entry, "down")
+		}
+	}
+}
