@@ -1,6 +1,7 @@
 package certificate
 
 import (
+	"cmp"
 	"time"
 
 	"carbonio-check/checks"
@@ -135,7 +136,9 @@ func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observe
 	}
 
 	if cert.outlivesChain() {
-		finding = finding.WithEvidence("certificate", "valid until %s", formatDate(cert.NotAfter))
+		finding = finding.WithEvidence("expires first", "%s", cmp.Or(cert.Ending, "a CA in its chain")).
+			WithEvidence("certificate", "valid until %s", formatDate(cert.NotAfter))
+		finding.Marks.SetVerboseEvidence("expires first")
 		if isCarbonioCA(cert.Issuer) {
 			finding = finding.CausedBy(expiryCheck.Ref(carbonioCAPath))
 		}
