@@ -25,15 +25,15 @@ func (p *sessionPool) lookForLDAPS(server *serverState) {
 	case state == peer.HungUp || state == peer.ConnectionBroken:
 		p.probeLDAPS(server, server.port())
 	case state == peer.Refused && server.port() == ldapPort && len(neighborsOf(server.ldapServer, p.Members)) == 0:
-		server.HasLDAPSOnly = p.respondsOverLDAPS(server)
+		server.HasLDAPSOnly = p.respondsOverLDAPS(p.connectCtx, server)
 	}
 }
 
 // respondsOverLDAPS reports whether the server responds to a request on port 636. The handshake alone may be a proxy's.
-func (p *sessionPool) respondsOverLDAPS(server *serverState) bool {
+func (p *sessionPool) respondsOverLDAPS(ctx context.Context, server *serverState) bool {
 	// A firewall may drop the connection, and the failure of a stopped server must not wait for that.
 	const maxWait = time.Second
-	ctx, cancel := context.WithTimeout(p.connectCtx, maxWait)
+	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 
 	conn, err := p.host.Network.Dial(ctx, "tcp", netip.AddrPortFrom(server.Address, ldapsPort).String())
