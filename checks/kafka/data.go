@@ -110,7 +110,7 @@ type voterEndpoint struct {
 
 type topicMetadata struct {
 	Name string `json:"name"`
-	// MinISR is the number of in-sync replicas that a write requires, or 0 if that is unknown.
+	// MinISR is the topic's min.insync.replicas, or 0 if that is unknown.
 	MinISR     int                 `json:"min_isr,omitempty"`
 	Partitions []partitionMetadata `json:"partitions"`
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -253,10 +254,11 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 			if err != nil || factor >= carbonioReplicationFactor {
 				continue
 			}
-			return replicationFactorCheck.Warn(c, clusterTarget, "new Kafka topics will have only one replica").
+			finding := replicationFactorCheck.Warn(c, clusterTarget, "new Kafka topics will have only one replica").
 				Got("%s=%d on %s", key, factor, broker.Node()).
 				Want("%s=%d", key, carbonioReplicationFactor).
 				WithRemedy(raiseDefaultReplicationRemedy(broker.Node(), key))
+			return headline.Mark(finding, "new Kafka topics get only one copy", "new Kafka topics get two copies")
 		}
 	}
 

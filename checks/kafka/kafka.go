@@ -194,6 +194,10 @@ var partitionsCheck = &checks.Check{
 		"of sync. Replicas that are still being created by a partition reassignment are not reported as a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
+	Limits: []string{
+		"Since 3.7, Kafka accepts writes to a partition that has fewer replicas than min.insync.replicas, if all are in sync. " +
+			"The check assumes such a Kafka with KRaft, and an older one with ZooKeeper.",
+	},
 	Remedy:     listUnhealthyPartitionsRemedy(localBrokerAddress),
 	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -192,6 +193,20 @@ func TestMinISRUnseen(t *testing.T) {
 
 	for _, got := range clusters {
 		require.Empty(t, got.Able)
+	}
+}
+
+// Kafka 4.0 acknowledges writes to a topic that has fewer replicas than min.insync.replicas, but 3.1 does not.
+func TestMinISRAboveTheNumberOfReplicas(t *testing.T) {
+	for name, want := range map[string]checks.Status{"healthy": checks.Pass, "zookeeper_25.6": checks.Fail} {
+		testCase := checkstest.ReadCase(t, Module, name)
+		for i, o := range testCase.Seen {
+			testCase.Seen[i].Data = regexp.MustCompile(`"min_isr": *\d`).ReplaceAll(o.Data, []byte(`"min_isr":3`))
+		}
+
+		findings, _ := judgeKafka(testCase.Scope, checks.NewObservations(testCase.Seen))
+		index := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == partitionsCheck })
+		require.Equal(t, want, findings[index].Status, name)
 	}
 }
 

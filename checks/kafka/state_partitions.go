@@ -89,7 +89,7 @@ func (c clusterState) collectPartitions() []partitionState {
 				partitions = append(partitions, partitionState{
 					topic:        topic.Name,
 					number:       partition.ID,
-					minISR:       topic.MinISR,
+					minISR:       broker.effectiveMinISR(topic, partition),
 					hasLeader:    partition.Leader >= 0 && !slices.Contains(downNodes, leaderNode),
 					leaderNode:   leaderNode,
 					replicaIDs:   partition.Replicas,
@@ -114,6 +114,15 @@ func (c clusterState) collectPartitions() []partitionState {
 	return slices.CompactFunc(partitions, func(a, b partitionState) bool {
 		return a.topic == b.topic && a.number == b.number
 	})
+}
+
+// effectiveMinISR returns the number of in-sync replicas that a write to the partition requires. Since 3.7, Kafka requires no
+// more than the partition has (KAFKA-15583). A broker does not report its version, so KRaft stands for such a Kafka.
+func (b brokerData) effectiveMinISR(topic topicMetadata, partition partitionMetadata) int {
+	if b.usesKRaft() {
+		return min(topic.MinISR, max(len(partition.Replicas), 1))
+	}
+	return topic.MinISR
 }
 
 // collectAddedReplicas returns the replicas that reassignments are creating, according to any broker.
