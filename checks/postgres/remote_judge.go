@@ -147,8 +147,10 @@ func (c clusterState) judgeSilentServer(check *checks.Check, member clusterMembe
 		return c.addLostDCSCauses(check.Unknown(c.provenance, node, "from this machine, %s", silence))
 	}
 
+	showRole := checks.Fixf("If Patroni was killed, PostgreSQL may still run there, even as a second primary.").
+		InspectOn(node, "%s", psql("-c 'SELECT pg_is_in_recovery()'"))
 	failure = failure.Want("a member that Patroni lists").
-		WithRemedy(checks.Fixf("Check that this server belongs to the cluster.").Then(showPatroniStatusRemedy(node)))
+		WithRemedy(checks.Fixf("Check that this server belongs to the cluster.").Then(showPatroniStatusRemedy(node)).Then(showRole))
 	return headline.Mark(failure, "Patroni does not respond", "Patroni responds again")
 }
 

@@ -68,6 +68,14 @@ func TestLostMemberOnASharedHost(t *testing.T) {
 	require.Contains(t, problemsOf(findings), "fail postgres.agreement 127.0.0.1:8010")
 }
 
+// The PostgreSQL of a killed Patroni keeps running, and a remote run does not know its port.
+func TestPostgresOfALostMemberIsNotCalledDown(t *testing.T) {
+	findings, clusters := judgeRecording(t, "one-host-member-lost", "", `{"name":"postgresql2","postgres_port":5434}`, `{}`, ":8010/", ":8011/")
+
+	require.Contains(t, checkstest.RenderFindings(findings), "even as a second primary")
+	require.Equal(t, "not listed by Patroni", clusters[0].Statuses[2].State())
+}
+
 func TestLostDCSWithTypedServers(t *testing.T) {
 	const unlocked = `"cluster_unlocked":true`
 	tests := map[string]struct {

@@ -42,7 +42,9 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 		status.Presence = member.NotSeen
 		return status
 	case node.isLost:
+		// Only its Patroni is known to be gone.
 		status.Presence = member.Down
+		status.Detail = "not listed by Patroni"
 		return status
 	case node.lacksStatus() && connection == "":
 		status.Presence = summary.PresenceAfter(node.Contact)

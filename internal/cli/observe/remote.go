@@ -69,7 +69,7 @@ func (b scopeBuilder) buildForServers(ctx context.Context) (checks.Scope, error)
 	}
 
 	scope, err := b.remoteScope(topology)
-	scope.Notes = noteAliases(servers, topology)
+	scope.Notes = append(noteAliases(servers, topology), noteDetours(topology)...)
 	return scope, err
 }
 
@@ -87,6 +87,23 @@ func noteAliases(servers remote.Servers, topology platform.Topology) []string {
 		}
 		if !slices.ContainsFunc(topology.Nodes, isServer) {
 			notes = append(notes, server.String()+" is another name for one of the other servers, which counts once")
+		}
+	}
+	return notes
+}
+
+// noteDetours returns a note for each typed server that has answered as a member that Patroni lists at another address.
+// The report names that member after the typed server, which may be a tunnel or a load balancer.
+func noteDetours(topology platform.Topology) []string {
+	if topology.Discovery == nil {
+		return nil
+	}
+
+	var notes []string
+	for _, node := range xslices.Filter(topology.Nodes, remote.IsTyped) {
+		member := topology.Discovery.PatroniMembers[node.Name]
+		if member.Name != "" && member.PostgresPort == 0 && !strings.EqualFold(member.Name, node.Name) {
+			notes = append(notes, fmt.Sprintf("%s stands for the member %q, which Patroni lists at another address", node.Name, member.Name))
 		}
 	}
 	return notes

@@ -104,3 +104,17 @@ func TestTwoNamesOfOneServerCountOnce(t *testing.T) {
 	assert.Equal(t, []string{"tunnel1.example.com:389", "tunnel1.example.com:390", "tunnel2.example.com"}, platform.NodeNames(scope.Topology.Nodes))
 	assert.Equal(t, []string{"tunnel2.example.com:389 is another name for one of the other servers, which counts once"}, scope.Notes)
 }
+
+func TestALoadBalancerIsSaidToStandForAMember(t *testing.T) {
+	typed := []platform.DiscoverySource{platform.DiscoveredOnCommandLine}
+	topology := platform.Topology{
+		Nodes: []platform.Node{{Name: "lb.example.com", ListedIn: typed}, {Name: "db1.example.com", ListedIn: typed}, {Name: "pg3"}},
+		Discovery: &platform.Discovery{PatroniMembers: map[string]platform.PatroniMember{
+			"db1.example.com": {Name: "pg1", PostgresPort: 5432},
+			"lb.example.com":  {Name: "pg2"},
+			"pg3":             {Name: "pg3"},
+		}},
+	}
+
+	assert.Equal(t, []string{`lb.example.com stands for the member "pg2", which Patroni lists at another address`}, noteDetours(topology))
+}
