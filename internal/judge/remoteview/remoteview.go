@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -65,7 +66,7 @@ func NoAnswer(check *checks.Check, basis checks.Basis, of remote.Cluster, silenc
 	answered := slices.IndexFunc(silences, func(silence Silence) bool { return silence.HasAnswered })
 
 	finding := check.Unknown(basis, GroupTarget, "the state of %s is unknown, because %s", cluster.DisplayName(of.Subject), silences[max(answered, 0)]).
-		Got("%s", strings.Join(xslices.Map(silences, Silence.String), "; ")).
+		Got("%s", describeSilences(silences)).
 		Want("a response from %s, which is usually on port %d", of.PortName, of.DefaultPort)
 	if answered >= 0 {
 		return finding.WithRemedy(checks.Fixf("Name the port of %s with --servers HOST:PORT.", of.PortName))
@@ -76,6 +77,15 @@ func NoAnswer(check *checks.Check, basis checks.Basis, of remote.Cluster, silenc
 	}
 	return finding.WithRemedy(checks.Fixf("Check the names and the port, which --servers HOST:PORT can change. If they are right, either " +
 		"the servers are down or this machine cannot reach them; run the check on one of the servers to find out."))
+}
+
+// describeSilences returns the members and their problems. It does not repeat a problem that all of them have.
+func describeSilences(silences []Silence) string {
+	first, others := silences[0], silences[1:]
+	if len(others) > 0 && xslices.All(others, func(other Silence) bool { return other.Problem == first.Problem }) {
+		return first.String() + "; likewise " + english.List(xslices.Map(others, func(other Silence) string { return other.Node }))
+	}
+	return strings.Join(xslices.Map(silences, Silence.String), "; ")
 }
 
 // Unreadable returns an unknown finding on the target for each check, all in the one entry of their cause.
