@@ -52,6 +52,11 @@ func (p *sessionPool) shareLocalListener(a, b *serverState) bool {
 		return false
 	}
 
+	// Listing the listeners takes longer than the rest of the run, and one slapd has only one certificate.
+	if own, other := a.LDAP.Certificate, b.LDAP.Certificate; own != nil && other != nil && own.Subject != other.Subject {
+		return false
+	}
+
 	listeners, _ := p.host.Machine.Listeners(p.sessionCtx) // Without the list, the servers count as separate ones.
 	listeners = xslices.Filter(listeners, func(l checks.Listener) bool { return l.Protocol == "tcp" && l.Port == int(a.Port) })
 	return len(listeners) > 0 && xslices.All(listeners, func(l checks.Listener) bool { return l.Address.IsUnspecified() })
