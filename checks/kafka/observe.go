@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -76,10 +75,8 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 
 	lookupCtx, cancelLookup := checks.WithTimeFraction(ctx, 0.9)
 	defer cancelLookup()
-	var lookups sync.WaitGroup
-	lookups.Go(func() { data.resolveAdvertisedName(lookupCtx, host.Network, target) })
+	data.resolveAdvertisedName(lookupCtx, host.Network, target)
 	data.resolveVoters(lookupCtx, host.Network)
-	lookups.Wait()
 
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return data, ctx.Err()
