@@ -33,7 +33,7 @@ linters:
     rules:
       - path: _test\.go
         linters: [contextcheck, errcheck, unparam, perfsprint]
-      - path: ^(cmd/carbonio-check/demo.go|fixtures/) # a demo server lives as long as the demo
+      - path: ^(cli/demo.go|fixtures/) # a demo server lives as long as the demo
         linters: [contextcheck]
       - path: ^fixtures/(need|real)/
         linters: [forbidigo]

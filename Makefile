@@ -13,7 +13,7 @@ LESS_GC  := GOGC=400
 # "make lint" runs go vet, which would otherwise analyze all dependencies before the first test.
 GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -timeout 30m
 # The packages that take longest start first, so that no core is idle at the end.
-TEST_PACKAGES := ./cmd/carbonio-check ./fixtures/released ./...
+TEST_PACKAGES := ./cli ./fixtures/released ./...
 QUICK_TESTS := -skip '^TestSlow' $(TEST_PACKAGES)
 # With TEST_CACHE=1, the race, slow and real tests reuse earlier results, as the quick ones always do.
 COUNT    := $(if $(filter 1,$(TEST_CACHE)),,-count=1)
@@ -113,7 +113,8 @@ test-days: ## simulate the days of busy servers at every size and seed; takes 40
 	$(LESS_GC) $(GO_TEST) -tags long -timeout 180m -count=1 -v -run '^TestLongDays$$/$(RUN)' ./fixtures/busy
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
-	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
+	$(GO) test ./cli -run 'Page|Sample|^TestMan[A-Z]|^TestScreens' -update
+	$(GO) test ./fixtures/released -run ListOfLaterChecks -update
 	$(GO) test ./subjects -run 'Messages|ProbeKinds|Headlines' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual -run ManualSamples -update
@@ -143,7 +144,7 @@ lint: ## run golangci-lint, compare the Go API with that of the releases, and bu
 	$(LESS_GC) GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
 soak: ## run the demo a thousand times, and check that nothing changes or leaks; takes an hour
-	$(GO) test -tags soak -count=1 -timeout 5h -v -run '^TestSoak$$' ./cmd/carbonio-check
+	$(GO) test -tags soak -count=1 -timeout 5h -v -run '^TestSoak$$' ./cli
 
 vulnerabilities: ## list known vulnerabilities of our dependencies (https://pkg.go.dev/vuln)
 	@said=$$($(TOOL) govulncheck -tags '$(TAGS)' ./cmd/carbonio-check 2>&1); code=$$?; echo "$$said"; \

@@ -21,7 +21,7 @@ func TestNoImitationWithoutASource(t *testing.T) {
 	testCodePattern := regexp.MustCompile(`^fixtures/.*\.go$|_test\.go$`)
 
 	checkout := os.DirFS("..")
-	for _, dir := range []string{"checks", "cmd", "discovery", "fixtures", "internal"} {
+	for _, dir := range []string{"checks", "cli", "discovery", "fixtures", "internal"} {
 		require.NoError(t, fs.WalkDir(checkout, dir, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !testCodePattern.MatchString(name) {
 				return err

@@ -1,7 +1,7 @@
 // Package app holds the parts that every command of carbonio-check shares: the environment in which a command
 // runs, exit statuses, and signal handling.
 //
-// Package main only parses flags into plain option structs. The work is done by the packages beside this one:
+// Package cli only parses flags into plain option structs. The work is done by the packages beside this one:
 //
 //   - config reads the configuration files.
 //   - observe builds the scope of a run, probes this machine, and retries failed checks.

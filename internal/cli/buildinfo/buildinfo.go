@@ -1,40 +1,64 @@
-// Package buildinfo describes this build of the program. Its functions take the release number that the Makefile
-// sets at link time, which is empty after a plain go build.
+// Package buildinfo describes this build of the program.
 package buildinfo
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
+	"hash/crc32"
 	"runtime"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/ansible"
+	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
 // shortCommitHashLength is the number of digits of the commit hash that a version includes.
 const shortCommitHashLength = 12
 
-// Version returns the release number, followed by the commit if that is known: "0.4.0+ba4506840123".
-func Version(release string) string {
+// Version returns the release number, followed by the commit if that is known: "0.4.0+ba4506840123". The Makefile sets
+// release at link time, so it is empty after a plain go build.
+//
+// With extra modules, release is that of somebody else's program, so it moves into the suffix: "0.4.0+updates.3fa2c1d0.1.2".
+// The number at the start must stay ours, because the judges read from it which data the observations have.
+func Version(release string, extra ...*checks.Module) string {
 	number := cmp.Or(release, ansible.Version()+"-dev")
-	if hash, _ := sourceCommit(); hash != "" {
-		return number + "+" + hash
+	hash, _ := sourceCommit()
+	suffix := []string{hash}
+	if len(extra) > 0 {
+		number = ansible.Version()
+		suffix = []string{extra[0].Name, checksumOfChecks(extra), release, hash}
 	}
-	return number
+
+	suffix = slices.DeleteFunc(suffix, func(part string) bool { return part == "" })
+	return strings.TrimSuffix(number+"+"+strings.Join(suffix, "."), "+")
 }
 
-// VersionLine returns the version with the other details that a bug report should include.
+// checksumOfChecks returns a checksum of the IDs of the modules' checks. fleet runs the program that a node has installed
+// if its version is the same, so programs with different checks need different versions.
+func checksumOfChecks(modules []*checks.Module) string {
+	sum := crc32.NewIEEE()
+	for _, module := range modules {
+		for _, check := range module.Checks {
+			fmt.Fprintln(sum, check.ID)
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+// Details returns what follows the version in a bug report, and starts with a space.
 // It leaves out the build time, so that the same source always gives the same binary.
-func VersionLine(release string) string {
+func Details() string {
 	_, date := sourceCommit()
 	if date != "" {
 		date = " from " + date
 	}
 
-	return fmt.Sprintf("%s%s (%s, %s/%s), supports Carbonio up to %s",
-		Version(release), date, runtime.Version(), runtime.GOOS, runtime.GOARCH, platform.Newest)
+	return fmt.Sprintf("%s (%s, %s/%s), supports Carbonio up to %s", date, runtime.Version(), runtime.GOOS, runtime.GOARCH, platform.Newest)
 }
 
 // sourceCommit returns the short hash and the date of the commit from which the program was built.

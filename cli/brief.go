@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"encoding/json"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/fleetrun"
+	"carbonio-check/internal/cli/observe"
+)
+
+// newFleetRequestCommand returns the hidden command that writes a fleet request: the inventory, configuration and
+// secrets of all nodes.
+// The playbook calls it when the user runs ansible-playbook directly instead of carbonio-check fleet.
+func newFleetRequestCommand(suite checks.Suite) *cobra.Command {
+	var inventoryPaths, configPaths []string
+	cmd := &cobra.Command{
+		Use:    "brief -i INVENTORY",
+		Short:  "Print the request that the playbook carbonio.check.all sends to the nodes",
+		Args:   cobra.NoArgs,
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			env := newCommandEnv(cmd, suite)
+			request, err := fleetproto.NewRequest(suite, env.Version, inventoryPaths, configPaths)
+			if err != nil {
+				return err
+			}
+			return json.NewEncoder(env.Stdout).Encode(request)
+		},
+	}
+
+	cmd.Flags().StringArrayVarP(&inventoryPaths, "inventory", "i", nil, "Ansible inventory `PATH`")
+	addConfigFlag(cmd, &configPaths)
+	cmd.AddCommand(newNarrowRequestCommand(suite), newRedactReplyCommand())
+	return cmd
+}
+
+// newNarrowRequestCommand returns the hidden command that reduces the fleet request on standard input to what one node
+// needs. The playbook calls it on the control node, with the arguments that "observe" or "listen" gets on that node.
+func newNarrowRequestCommand(suite checks.Suite) *cobra.Command {
+	var opts observe.Options
+	var isForListener bool
+	cmd := &cobra.Command{
+		Use:    "narrow --as NAME [SUBJECT… | CHECK…]",
+		Short:  "Print the request for one node, with only the secrets that its checks need",
+		Args:   cobra.ArbitraryArgs,
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, names []string) error {
+			var err error
+			if opts.FleetRequest, err = fleetproto.ReadRequest(cmd.InOrStdin()); err != nil {
+				return err
+			}
+			if isForListener {
+				names = []string{network.TranslationCheck.ID}
+			}
+
+			request, err := observe.NarrowRequest(suite, opts, names)
+			if err != nil {
+				return err
+			}
+			return json.NewEncoder(cmd.OutOrStdout()).Encode(request)
+		},
+	}
+
+	addProbeFlags(cmd, suite, &opts)
+	addDebugFlag(cmd)
+	cmd.Flags().BoolVar(&isForListener, "listener", false, "Print the request for the listener of fleet --listen")
+	return cmd
+}
+
+// newRedactReplyCommand returns the hidden command that removes the secrets of the fleet request on standard input from
+// a node's observations. The playbook calls it on the control node.
+func newRedactReplyCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:    "redact FILE",
+		Short:  "Remove the secrets of the request from the observations of one node",
+		Args:   cobra.ExactArgs(1),
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, paths []string) error {
+			request, err := fleetproto.ReadRequest(cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			return fleetrun.RedactReplyFile(request, paths[0])
+		},
+	}
+}

@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/fixtures/demo"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/runner"
+)
+
+// demoProbeTimeout is the default of --timeout in the demo. The demo's servers run in this process,
+// so only a server that is meant to be unresponsive takes this long.
+const demoProbeTimeout = 2 * time.Second
+
+// demoCaveat stands beside the verdict, where nobody who is shown only a part of the report can miss it.
+const demoCaveat = "this is a simulated report; no real server was checked"
+
+// demoOptions are the flags of carbonio-check demo.
+type demoOptions struct {
+	platform demo.Options
+	release  string
+	timeout  time.Duration
+	report   reporting.Options
+}
+
+func newDemoCommand(suite checks.Suite) *cobra.Command {
+	var opts demoOptions
+	cmd := &cobra.Command{
+		Use:   "demo",
+		Short: "Show a sample report from a simulated platform",
+		Long: `Check a simulated high-availability platform of 15 nodes, or a single server.
+By default, it is healthy and Carbonio is not installed yet. All of its services
+run inside this process, so the demo contacts no other machine.`,
+		Example: `  carbonio-check demo
+  carbonio-check demo --single --installed --broken
+  carbonio-check demo --broken
+  carbonio-check demo --installed
+  carbonio-check demo --installed --broken
+  carbonio-check demo --installed --release 26.3
+  carbonio-check demo --upgrade`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return checkDemoPlatform(cmd.Context(), newCommandEnv(cmd, suite), opts)
+		},
+	}
+
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.BoolVar(&opts.platform.Single, "single", false, "Simulate a single server instead of 15 nodes")
+	flags.BoolVar(&opts.platform.Broken, "broken", false, "Simulate problems")
+	flags.BoolVar(&opts.platform.Installed, "installed", false, "Simulate an installed platform with running clusters")
+	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "Simulate an installed platform before an upgrade")
+	flags.StringVar(&opts.release, "release", "",
+		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default for 15 nodes: 25.6")
+	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
+	help.GroupFlags(flags, "Simulation")
+	addReportFlags(cmd, suite, &opts.report)
+	addDebugFlag(cmd)
+	return cmd
+}
+
+// checkDemoPlatform starts the simulated platform, probes it from all of its nodes, and writes the report.
+func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error {
+	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
+		return app.UsageError{Err: err}
+	}
+	publisher, err := reporting.NewPublisher(env, opts.report)
+	if err != nil {
+		return err
+	}
+	defer publisher.Close()
+
+	opts.platform.Installed = opts.platform.Installed || opts.platform.Upgrade
+	if opts.release != "" {
+		if opts.platform.Release, err = demo.ParseRelease(opts.release); err != nil {
+			return app.UsageError{Err: fmt.Errorf("--release: %w", err)}
+		}
+	}
+
+	progress, stopProgress := env.StartProgress()
+	defer stopProgress()
+	if progress != nil {
+		// The label never ends, so that the line also stays while the nodes start, and while their data is judged.
+		progress.Start(0)
+		progress.Began("the simulated nodes")
+	}
+
+	runOptions := runner.Options{Timeout: opts.timeout, Tool: env.Version, Progress: progress}
+	record, err := demo.Observe(ctx, env.Suite, opts.platform, runOptions)
+	if err != nil {
+		return err
+	}
+
+	result := reporting.Build(env.Suite, record, nil, opts.report)
+	result.Run.Caveats = slices.Insert(result.Run.Caveats, 0, demoCaveat)
+
+	stopProgress()
+	return publisher.Publish(result, record.Nodes())
+}

@@ -1,0 +1,207 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/runner"
+	"carbonio-check/subjects"
+)
+
+// subjectsTopic is the argument with which the command help lists the subjects.
+const subjectsTopic = "subjects"
+
+const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
+	"mail and contacts no external host, so it can be repeated every few minutes. It also fails if another program of " +
+	"Carbonio is down, if Consul has no leader, or if a PostgreSQL, Kafka or ZooKeeper cluster that this node belongs to has " +
+	"stopped or has two leaders."
+
+// addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
+// only as arguments of the root command.
+func addHelp(root *cobra.Command, suite checks.Suite) {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		if err := writeHelp(cmd.OutOrStdout(), cmd, cmd.Flags().Args(), suite); err != nil {
+			cmd.PrintErrln("carbonio-check:", err)
+		}
+	})
+
+	root.SetHelpCommand(&cobra.Command{
+		Use:   "help [COMMAND | SUBJECT | CHECK | all | subjects]",
+		Short: "Show help for a command, a subject or a check",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			topic, names, err := root.Find(args)
+			if err != nil {
+				return err
+			}
+			return writeHelp(cmd.OutOrStdout(), topic, names, suite)
+		},
+		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+			return append(listCommandNames(root), subjectsTopic, observe.OutagesKeyword), cobra.ShellCompDirectiveNoFileComp
+		},
+	})
+}
+
+// writeHelp writes the help of a command. For the root command, the names select the topic. An unknown name gets the
+// overview.
+func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Suite) error {
+	page := help.NewPage(w)
+	expanded, checkNames := observe.ExpandOutages(observe.Options{}, names)
+	selection, err := runner.Select(suite, checkNames)
+
+	switch {
+	case cmd.HasParent():
+		page.Command(cmd)
+	case len(names) == 1 && names[0] == subjectsTopic:
+		writeSubjectList(page, suite)
+	case len(names) == 0 || err != nil:
+		writeOverview(page, cmd, suite)
+	case selection.IsAll():
+		page.Command(cmd)
+	case expanded.OnlyOutages:
+		page.Prose("Usage: carbonio-check outages [flags]")
+		page.Prose(outagesHelp)
+		writeSubjectHelp(page, suite, selection)
+	default:
+		page.Prose("Usage: carbonio-check " + strings.Join(selection.RequestedNames(), " ") + " [flags]")
+		writeSubjectHelp(page, suite, selection)
+	}
+	return page.Flush()
+}
+
+// commandGroups has the commands of the overview, by what a user wants to do.
+var commandGroups = []struct {
+	heading string
+	names   []string
+}{
+	{"Run checks", []string{runner.AllChecksKeyword, observe.OutagesKeyword, upgradeSubject, "fleet", "s3bench"}},
+	{"Learn about the checks", []string{"list", "explain", "demo"}},
+	{"Work with saved results", []string{"observe", "judge", "diff", "history"}},
+	{"Set up and maintain", []string{"test-account", "notify-test", "waivers", "completion", "version"}},
+}
+
+// upgradeSubject is the one subject that users think of as a command.
+const upgradeSubject = "upgrade"
+
+// writeOverview writes the page that a new user sees first.
+func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
+	// These names are arguments of the root command.
+	summaries := map[string]string{
+		runner.AllChecksKeyword: "Run all checks on this node",
+		observe.OutagesKeyword:  "Check whether mail, webmail and Carbonio's programs work here",
+		upgradeSubject:          "Check whether Carbonio can be upgraded, and list the steps",
+	}
+	for _, cmd := range root.Commands() {
+		summaries[cmd.Name()] = cmd.Short
+	}
+
+	page.Prose("Check a Carbonio node or platform, and show how to fix each problem.\n\n" +
+		"Usage: carbonio-check {COMMAND | SUBJECT… | CHECK…} [flags]")
+
+	var tables []help.Table
+	for _, group := range commandGroups {
+		rows := xslices.Map(group.names, func(name string) help.Row { return help.Row{Name: name, Text: summaries[name]} })
+		tables = append(tables, help.Table{Heading: group.heading, Rows: rows})
+	}
+	page.Tables(tables)
+
+	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string {
+		if program := cluster.DisplayName(module.Name); !strings.HasPrefix(strings.ToLower(program), module.Name) {
+			return module.Name + " (" + program + ")"
+		}
+		return module.Name
+	})
+	page.Table("Subjects, to run only some of the checks", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
+	page.Table("Common flags", []help.Row{
+		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
+		{Name: "--servers HOST,…", Text: "Check kafka, postgres or ldap from any machine"},
+		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
+		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
+		{Name: "--brief, -v", Text: "Show only the summary, or more details"},
+	})
+
+	page.BlankLine()
+	page.Prose("More help: carbonio-check help {all | subjects | COMMAND | SUBJECT}")
+}
+
+func writeSubjectList(page *help.Page, suite checks.Suite) {
+	page.Prose("A subject is a group of checks. To list the checks of a subject, add --help to its name.")
+	page.Table("Subjects", xslices.Map(suite.Modules(), func(module *checks.Module) help.Row {
+		return help.Row{Name: module.Name, Text: describeSubject(module)}
+	}))
+}
+
+// writeSubjectHelp describes the selected subjects and lists their selected checks.
+func writeSubjectHelp(page *help.Page, suite checks.Suite, selection runner.Selection) {
+	requested := catalogue.RequestedChecks(suite, selection)
+	for _, module := range suite.Modules() {
+		var rows []help.Row
+		for _, check := range requested {
+			if suite.Module(check) == module {
+				rows = append(rows, help.Row{Name: check.ID, Text: check.Title})
+			}
+		}
+		page.Table(describeSubject(module), rows)
+
+		if usage := howToNameTargets[module.Name]; usage != "" && len(rows) > 0 {
+			page.BlankLine()
+			page.Prose(usage)
+		}
+	}
+
+	page.BlankLine()
+	page.Prose("To learn more about a check, run carbonio-check explain CHECK.")
+	page.Prose("To see the flags, run carbonio-check all --help.")
+}
+
+// describeSubject returns what a subject covers, and its alias if it has one.
+func describeSubject(module *checks.Module) string {
+	description := cmp.Or(subjects.Describe(module.Name), module.Topic, module.Name)
+	if alias := runner.AliasOf(module.Name); alias != "" {
+		return description + " (alias: " + alias + ")"
+	}
+	return description
+}
+
+func listCommandNames(root *cobra.Command) []string {
+	return xslices.Map(xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand), (*cobra.Command).Name)
+}
+
+const howToNameServers = "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
+	"From another machine, use carbonio-check fleet."
+
+// howToQuery returns the help for a cluster that can be checked from any machine.
+func howToQuery(cluster remote.Cluster, whichServers string) string {
+	return fmt.Sprintf("On one of the servers, it finds the others. From any other machine, give an inventory (-i) or "+
+		"name the servers:\n\n  %s\n\n%s In HOST:PORT, the port is that of %s, by default %d.",
+		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
+}
+
+func howToAddLogin(setting string) string {
+	return "\n\nFrom another machine, some checks need a login. Set " + setting + ` in a configuration (-c); see "Add a login" in docs/configuration.md.`
+}
+
+// howToNameTargets says, by subject, how to name the servers or files that it checks.
+var howToNameTargets = map[string]string{
+	"directory": howToQuery(remote.LDAP, "Name every server.") + howToAddLogin("logins.directory"),
+	"mesh":      howToNameServers,
+	"postgres": howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it.") +
+		howToAddLogin("logins.postgres"),
+	"zookeeper": howToNameServers,
+	"kafka":     howToQuery(remote.Kafka, "One broker is enough."),
+	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
+		"  certificate: {certificate: commercial.crt, key: commercial.key, chain: ca.crt}",
+	"s3": "To name a bucket, set s3 in a configuration (-c). Or export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and run this on any machine:\n\n  " +
+		remote.ExampleFor("s3") + "\n\nTo measure its speed, add --benchmark.",
+	"loadbalancer": "To name the load balancer, set loadbalancer in a configuration (-c).",
+}

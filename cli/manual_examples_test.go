@@ -1,0 +1,104 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/network"
+	"carbonio-check/fixtures/manual"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// runForOutput runs a command line in this process, and returns its standard output.
+func runForOutput(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	var output bytes.Buffer
+	root := newTestCommand(t)
+	root.SetArgs(args)
+	root.SetOut(&output)
+
+	err := root.ExecuteContext(t.Context())
+	return output.String(), err
+}
+
+// The program accepts each configuration that the manual shows.
+func TestExampleConfigurations(t *testing.T) {
+	suite := assembleSuite(t)
+
+	// Pipelines and playbooks do not match, because they start with a comment.
+	examplePattern := regexp.MustCompile("(?s)```yaml\n(\\w.*?)```")
+	var examples [][]string
+	for _, page := range manual.Pages(os.DirFS(repositoryRoot)) {
+		examples = append(examples, examplePattern.FindAllStringSubmatch(readFile(t, filepath.Join(repositoryRoot, page)), -1)...)
+	}
+	require.NotEmpty(t, examples)
+
+	file := filepath.Join(t.TempDir(), "example.yaml")
+	for _, example := range examples {
+		require.NoError(t, os.WriteFile(file, []byte(example[1]), 0o600))
+		_, err := config.Load(suite, file)
+		assert.NoError(t, err, example[1])
+	}
+}
+
+// Each example inventory passes the inventory checks without a warning, and is named after its scenario.
+func TestExampleInventories(t *testing.T) {
+	for name, scenario := range map[string]string{"single-server": "single server", "multi-server": "multi-server", "ha": "HA"} {
+		path := filepath.Join(repositoryRoot, "docs/inventories", name)
+		screen, err := runForOutput(t, "inventory", "-i", path, "--phase", "preinstall", "--fail-on", "warn")
+		assert.NoError(t, err, screen)
+		assert.Regexp(t, "platform +"+scenario, screen)
+	}
+}
+
+// The page for firewall administrators lists the external hosts in the default settings.
+func TestExternalHostsPage(t *testing.T) {
+	defaults := map[string]any{}
+	for _, setting := range assembleSuite(t).Settings() {
+		defaults[setting.About().Key] = setting.About().Default
+	}
+	services, _ := defaults["policy.outbound"].([]network.Outbound)
+	timeServers, _ := defaults["policy.ntp_servers"].([]string)
+	require.NotEmpty(t, services)
+	require.NotEmpty(t, timeServers)
+
+	var table strings.Builder
+	table.WriteString("\n| host | port | from | purpose |\n|---|---|---|---|\n")
+	for _, service := range services {
+		fmt.Fprintf(&table, "| `%s` | %d/tcp | %s | %s |\n", service.Host, service.Port, describeClients(service), service.Why)
+	}
+	for _, server := range timeServers {
+		fmt.Fprintf(&table, "| `%s` | 123/udp | nodes without a configured time server | the correct time |\n", server)
+	}
+
+	compareGeneratedSection(t, repositoryRoot+"/docs/reference/security.md", "hosts", table.String()+"\n")
+}
+
+// describeClients returns the nodes that connect to an outside service, such as "all nodes, on Ubuntu".
+func describeClients(service network.Outbound) string {
+	clients := "all nodes"
+	if !slices.Contains(service.Components, platform.ComponentAny) {
+		clients = strings.Join(xslices.Map(service.Components, platform.Component.Title), ", ")
+	}
+
+	clients += map[string]string{"ubuntu": ", on Ubuntu", "rhel": ", on RHEL"}[service.OS]
+	if service.Edition != checks.EditionUnknown {
+		clients += fmt.Sprintf(", in the %s edition", service.Edition)
+	}
+	if !service.Until.IsZero() {
+		clients += ", before Carbonio " + service.Until.String()
+	}
+	return clients
+}

@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/observe"
+	"carbonio-check/runner"
+)
+
+func newObserveCommand(suite checks.Suite) *cobra.Command {
+	var opts observe.Options
+	var isFleetNode bool
+	cmd := &cobra.Command{
+		Use:   "observe [all | SUBJECT… | CHECK…]",
+		Short: "Collect data from this node, to evaluate later",
+		Long: `Collect data from this node and write it to standard output as JSON Lines. The data
+contains no secrets. Use the judge command to evaluate it later, on another machine, or
+together with the data of other nodes.`,
+		Example: `  carbonio-check observe -i inventory > $(hostname -f).json
+  carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
+		ValidArgsFunction: completeCheckNames(suite),
+		RunE: func(cmd *cobra.Command, names []string) error {
+			if isFleetNode {
+				// The configuration comes from the control node.
+				return writeObservations(cmd.Context(), newCommandEnv(cmd, suite), opts, isFleetNode, names)
+			}
+
+			opts, names = observe.ExpandOutages(opts, names)
+			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			env.Warn(env.ConfigNotes...)
+			return writeObservations(cmd.Context(), env, opts, isFleetNode, names)
+		},
+	}
+
+	addProbeFlags(cmd, suite, &opts)
+	addServersFlag(cmd.Flags(), &opts)
+	addS3CheckFlags(cmd, &opts.Bucket)
+	addDebugFlag(cmd)
+	addFleetRequestFlag(cmd, &isFleetNode)
+	return cmd
+}
+
+// writeObservations probes this machine for the named modules and checks, and writes the observations to standard
+// output. If isFleetNode is true, it first reads the control node's request from standard input, and writes the
+// observations compressed and in base64.
+func writeObservations(ctx context.Context, env app.Env, opts observe.Options, isFleetNode bool, names []string) error {
+	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)
+	defer cancel()
+
+	write := runner.WriteObservations
+	if isFleetNode {
+		var err error
+		if opts.FleetRequest, err = fleetproto.ReadRequest(env.Stdin); err != nil {
+			return err
+		}
+		write = fleetproto.WriteObservations
+	}
+
+	observer, err := observe.NewObserver(ctx, env, opts, names)
+	if err != nil {
+		return err
+	}
+	node := observer.Observe(ctx, observer.Selection)
+
+	if err := write(env.Stdout, node); err != nil {
+		return fmt.Errorf("cannot write the collected data: %w", err)
+	}
+	if node.Run.Interrupted {
+		return app.ExitInterrupted
+	}
+	return nil
+}
