@@ -19,6 +19,8 @@ type Probe[Params, Data any] struct {
 	Kind string
 	// Timeout is the deadline of a probe that needs more time than --timeout gives. Zero means --timeout.
 	Timeout time.Duration
+	// TimeoutOf returns the deadline for one target. If it is set, it replaces Timeout.
+	TimeoutOf func(Params) time.Duration
 	// Grace is the extra time in which a probe that makes changes can undo them. This time starts when the probe
 	// reaches its deadline or the user interrupts the run. See [CleanupContext].
 	Grace time.Duration
@@ -139,7 +141,14 @@ func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, erro
 			observe: func(ctx context.Context, host Host) (any, error) { return p.Observe(ctx, host, target) },
 		}
 	}
-	return p.untyped().plan(untypedTargets)
+
+	planned, err := p.untyped().plan(untypedTargets)
+	if p.TimeoutOf != nil {
+		for i := range planned {
+			planned[i].Timeout = p.TimeoutOf(targets[i].Ask)
+		}
+	}
+	return planned, err
 }
 
 func (p *Probe[Params, Data]) untyped() *untypedProbe {

@@ -2,16 +2,23 @@ package cli
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/site"
+	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/model/custom"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
 
 func newExplainCommand(suite checks.Suite) *cobra.Command {
-	return &cobra.Command{
+	var configPaths []string
+	cmd := &cobra.Command{
 		Use:               "explain CHECK…",
 		Short:             "Explain a check and how to fix its problems",
 		Example:           "  carbonio-check explain hosts.syntax",
@@ -20,13 +27,51 @@ func newExplainCommand(suite checks.Suite) *cobra.Command {
 			if len(names) == 0 {
 				return errors.New("specify a check to explain, such as hosts.syntax; carbonio-check list shows all checks")
 			}
-			selection, err := runner.Select(suite, names)
-			if err != nil {
-				return err
-			}
-
-			catalogue.WriteExplanations(cmd.OutOrStdout(), catalogue.RequestedChecks(suite, selection))
-			return nil
+			env := newConfiguredEnv(cmd, suite, &configPaths)
+			return explainChecks(env, configPaths, names)
 		},
 	}
+
+	addSystemConfigFlag(cmd, &configPaths)
+	cmd.Flags().Lookup("config").Usage = "For a custom check, such as site.relay, read the configuration `FILE`. Default: that of a run"
+	return cmd
+}
+
+func explainChecks(env app.Env, configPaths, names []string) error {
+	entries, err := findCustomChecks(env.Suite, configPaths, xslices.Filter(names, custom.IsID))
+	if err != nil {
+		return err
+	}
+
+	var builtIn []*checks.Check
+	if names = slices.DeleteFunc(names, custom.IsID); len(names) > 0 {
+		selection, err := runner.Select(env.Suite, names)
+		if err != nil {
+			return err
+		}
+		builtIn = catalogue.RequestedChecks(env.Suite, selection)
+	}
+
+	catalogue.WriteExplanations(env.Stdout, builtIn, entries)
+	return nil
+}
+
+// findCustomChecks returns the custom checks with the given IDs. Without an ID it reads no configuration, so that a mistake
+// in that file cannot get in the way.
+func findCustomChecks(suite checks.Suite, configPaths, ids []string) ([]site.Entry, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+
+	selection, err := runner.Select(suite, ids)
+	if err != nil {
+		return nil, err
+	}
+	loaded, err := config.Load(suite, configPaths...)
+	if err != nil {
+		return nil, err
+	}
+
+	isNamed := func(entry site.Entry) bool { return slices.Contains(ids, custom.ID(entry.Name)) }
+	return xslices.Filter(config.CustomChecks(loaded.Settings), isNamed), loaded.ValidateCustomIDs(selection)
 }

@@ -121,6 +121,8 @@ func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Opti
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
 		fmt.Sprintf("List every passed result. By default, the terminal merges similar results, "+
 			"and the other formats summarize a check that has more than %d", checks.MaxListedFindings))
+	flags.BoolVar(&opts.ApplicableOnly, "applicable-only", false,
+		"Leave the checks of another phase, role or system out of the JUnit report, instead of listing them as skipped")
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,

@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/report/terminal"
 )
@@ -31,12 +30,11 @@ not apply to this node, the line ends with the reason.`,
 			}
 
 			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
-			inapplicable, err := observe.InapplicableChecks(cmd.Context(), env, opts, selection)
+			list, err := observe.ListChecks(cmd.Context(), env, opts, selection)
 			if err != nil {
 				return err
 			}
 
-			list := catalogue.List{Checks: catalogue.RequestedChecks(suite, selection), SkipReasons: inapplicable}
 			switch _, isTerminal := terminal.AsLiveTerminal(env.Stdout); {
 			case !isTerminal:
 				list.WriteLines(env.Stdout)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,9 +17,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
 	"carbonio-check/fixtures/manual"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
+	"carbonio-check/report"
 )
 
 // runForOutput runs a command line in this process, and returns its standard output.
@@ -101,4 +104,18 @@ func describeClients(service network.Outbound) string {
 		clients += ", before Carbonio " + service.Until.String()
 	}
 	return clients
+}
+
+// The query in the CI guide prints each entry of the terminal once, with its fix.
+func TestQueryForProblems(t *testing.T) {
+	need.Tool(t, "jq")
+	command := regexp.MustCompile(`(?m)^jq .*$`).FindString(readFile(t, filepath.Join(repositoryRoot, "docs/ci.md")))
+	t.Chdir(t.TempDir())
+	runDemoCommand(t, "demo --single --broken -o tty -o json=report.json", 1, "NOT READY")
+	result, err := report.Read("report.json", []byte(readFile(t, "report.json")))
+	require.NoError(t, err)
+
+	output, err := exec.CommandContext(t.Context(), "sh", "-c", command).Output()
+	require.NoError(t, err)
+	assert.Len(t, regexp.MustCompile(`(?m)^(fail|unknown|warn): .*\]\n# \w`).FindAll(output, -1), len(result.Entries), "%s", output)
 }

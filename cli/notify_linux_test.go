@@ -182,3 +182,27 @@ func TestNotifyWithAnUntrustedCertificate(t *testing.T) {
 	n.editConfig("user: alerts, password: {file: password}", "")
 	n.run(notifyTestArgs, 2, annInbox, bobInbox)
 }
+
+// A chat learns which custom check has failed or was removed, but never what it has printed.
+func TestAlertsNameACustomCheck(t *testing.T) {
+	const args = "site --phase preinstall --as mta1 -i inventory --state state -c config.yaml -c site.yaml --changes --notify"
+	const backup = `{name: backup, command: ["true"], nodes: [mta1]}`
+	const relay = `{name: relay, command: [sh, -c, "echo its own words; exit 2"], nodes: [mta1]}`
+
+	for _, style := range []string{"news", "classic"} {
+		n := newNotifyingNode(t)
+		require.NoError(t, os.Chmod(n.root, 0o700))
+		n.editConfig("notify:", "notify:\n  style: "+style)
+		n.write("inventory", "[mtaServers]\nmta1.example.com ansible_host=127.0.0.1\n")
+
+		n.write("site.yaml", "site: ["+backup+", "+relay+"]")
+		_, inboxes := n.run(args, 1, annInbox, bobInbox, loginInbox, webhookInbox)
+		assert.Contains(t, inboxes[webhookInbox], "custom check relay does not pass", style)
+		assert.NotContains(t, inboxes[webhookInbox], "its own words", style)
+
+		n.write("site.yaml", "site: ["+backup+"]")
+		_, inboxes = n.run(args, 0, annInbox, bobInbox, loginInbox, webhookInbox)
+		assert.Contains(t, inboxes[webhookInbox], "custom check relay is no longer checked", style)
+		assert.NotRegexp(t, "OK|again|its own words", inboxes[webhookInbox], style)
+	}
+}

@@ -3,9 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -127,11 +125,6 @@ func (o rootOptions) validate() error {
 		return report.ErrNoInventory
 	}
 
-	if len(o.probes.Servers) > 0 && o.report.ChangesOnly && filepath.Clean(o.report.StateDir) == defaultStateDir {
-		return errors.New("with --servers, --changes requires its own --state DIR, one for each cluster, because " +
-			defaultStateDir + " holds the results of this machine")
-	}
-
 	var retryErr error
 	if o.retry.MaxRetries < 0 || o.retry.MaxWait < 0 {
 		retryErr = reporting.ErrNegativeRepeat
@@ -151,6 +144,7 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 		return app.UsageError{Err: err}
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
+	opts.report.Invocation.Servers = strings.Join(opts.probes.Servers, ",")
 	if opts.probes.OnlyOutages {
 		opts.report.Timer = notify.OutagesTimer
 	}

@@ -25,6 +25,7 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		Started:  current.Run.Started,
 		Tool:     current.Run.Tool,
 		Nodes:    current.VantageNames(),
+		Targets:  mergeTargets(r.Targets, current.Run.Targets),
 		Verdict:  current.Verdict,
 		Summary:  current.Summary,
 		Told:     current.Run.Started,
@@ -38,7 +39,8 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		c.hasRun[result.Check] = true
 	}
 
-	var overloadChanges []report.Change
+	var overloadChanges, departures []report.Change
+	next.NodeLists, departures = followNodes(r.NodeLists, current)
 	next.Overload, overloadChanges = c.takeOverload(r.Overload)
 
 	for _, update := range c.updates {
@@ -63,7 +65,7 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 			next.Problems = append(next.Problems, *problem)
 		}
 	}
-	return next, append(changes, overloadChanges...)
+	return next, slices.Concat(departures, changes, overloadChanges)
 }
 
 // A comparison takes the stored problems through one more run.
@@ -121,6 +123,7 @@ func (c comparison) applyIfHarmful(update *problemUpdate) {
 func (r Run) WithChangesUnreported(previous Run) Run {
 	r.Told = previous.Told
 	r.Problems = previous.Problems
+	r.NodeLists = previous.NodeLists
 	r.Overload.Told = previous.Overload.Told
 	return r
 }

@@ -3,6 +3,7 @@ package history
 // This file records what a run has found about a problem, and names that event for the table of transitions.
 
 import (
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/report"
 )
 
@@ -40,11 +41,19 @@ func nameEnd(problem *Problem, difference report.ChangeKind) event {
 func (c comparison) nameMissingCheck(problem *Problem) event {
 	isLeftOut := !c.hasRun[problem.Check] || c.rules.OnlyHarm
 
+	customName := custom.NameIn(problem.Check, problem.Target)
+	if id := custom.ID(customName); customName != "" {
+		isLeftOut = c.isPartialRun() && !custom.IsAmong(c.run.Asked, id) || custom.IsAmong(c.run.Skipped, id)
+	}
+
 	switch {
 	case isLeftOut && c.isPartialRun():
 		return eventOutOfSight
 	case isLeftOut && len(c.run.Skipped) > 0, problem.News.IsEvent:
 		return eventSkipped
+	case customName != "":
+		problem.recordAbsence(c.run.Started)
+		return eventRemoved
 	}
 	return eventInapplicable
 }

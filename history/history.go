@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -35,7 +36,9 @@ type Run struct {
 	Nodes   []string  `json:"nodes"` // the nodes that ran probes
 	// Machine identifies the computer on which a single-node run took place, so that it is recognised after a hostname
 	// change.
-	Machine string         `json:"machine,omitempty"`
+	Machine string `json:"machine,omitempty"`
+	// Targets is set for a remote run.
+	Targets remote.Targets `json:"targets,omitempty"`
 	Verdict runner.Verdict `json:"verdict"`
 	Summary report.Summary `json:"summary"`
 	// Vanished describes the problems that had gone when the run looked a second time. Nobody was told about them.
@@ -47,9 +50,10 @@ type Run struct {
 	Told time.Time `json:"told"`
 	// Problems lists the problems that the user has been told about, including recently fixed ones. A problem that
 	// appeared in a run whose changes were not shown is left out, so that the next run still reports it as new.
-	Problems []Problem     `json:"problems"`
-	Overload news.Overload `json:"overload,omitzero"`
-	Measured []Measurement `json:"measured"`
+	Problems  []Problem      `json:"problems"`
+	Overload  news.Overload  `json:"overload,omitzero"`
+	NodeLists news.NodeLists `json:"node_lists,omitempty"`
+	Measured  []Measurement  `json:"measured"`
 }
 
 // A Measurement is one value that a check measured.

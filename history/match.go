@@ -34,6 +34,7 @@ func (u *problemUpdate) toChange() report.Change {
 	change.Kind, change.Since = u.tell, u.problem.Since
 	if u.current == nil {
 		change.IsLate = u.stored.Course.IsUntold
+		change.News.IsRemoved = u.event == eventRemoved
 		return change
 	}
 

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/x/safepath"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -204,6 +205,7 @@ func decodeRunSummary(input io.Reader) (Run, error) {
 		"started":  &run.Started,
 		"nodes":    &run.Nodes,
 		"machine":  &run.Machine,
+		"targets":  &run.Targets,
 		"verdict":  &run.Verdict,
 		"summary":  &run.Summary,
 		"vanished": &run.Vanished,
@@ -262,6 +264,9 @@ func decodeRunV1(content []byte) (Run, error) {
 	run := stored.Run
 	run.Told = *cmp.Or(stored.Told, &run.Started)
 	run.convertStoredOverload()
+	for source, nodes := range run.NodeLists {
+		run.NodeLists[source] = xslices.Map(nodes, terminal.SanitizeLine)
+	}
 	for i := range run.Problems {
 		problem := &run.Problems[i]
 		problem.Result = problem.UpgradeStored()

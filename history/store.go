@@ -39,6 +39,7 @@ const (
 	runFileNameFormat = "run-%08d.json.gz"
 	// tempFilePrefix starts the name of a run's file while it is being written.
 	tempFilePrefix = ".unfinished-"
+	lockFileName   = "lock"
 	// lockHolderPrefix starts the content of the lock file, which describes the process that holds the lock.
 	lockHolderPrefix = "process "
 )
@@ -59,14 +60,14 @@ func Open(dir string) (*Store, error) {
 		return nil, unusableDirError(dir, err)
 	}
 
-	lockFile, err := openRegularFile(opened, "lock", os.O_RDWR|os.O_CREATE)
+	lockFile, err := openRegularFile(opened, lockFileName, os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		opened.Close()
 		return nil, unusableDirError(dir, err)
 	}
 
 	store := &Store{dir: opened, lockFile: lockFile}
-	if err := acquireLock(lockFile, dir); err != nil {
+	if err := store.acquireLock(dir); err != nil {
 		store.Close()
 		return nil, err
 	}
@@ -83,20 +84,32 @@ func (s *Store) Close() {
 
 // acquireLock locks the lock file of the store in dir.
 // It writes a description of this process into the file, which other processes show in their error.
-func acquireLock(lockFile *os.File, dir string) error {
-	holder, _ := io.ReadAll(io.LimitReader(lockFile, 200))
-	if err := syscall.Flock(int(lockFile.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+func (s *Store) acquireLock(dir string) error {
+	holder, _ := io.ReadAll(io.LimitReader(s.lockFile, 200))
+	if err := syscall.Flock(int(s.lockFile.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return fmt.Errorf("%w %s: %s", ErrBusy, dir, cmp.Or(strings.TrimSpace(string(holder)), err.Error()))
 	}
-	if len(holder) > 0 && !strings.HasPrefix(string(holder), lockHolderPrefix) {
-		return unusableDirError(dir, errors.New("its lock file belongs to another user"))
+	if !s.ownsLockFile(string(holder)) {
+		return unusableDirError(dir, errors.New(`its file "lock" has other content, which would be overwritten`))
 	}
 
 	hostname, _ := os.Hostname()
 	now := time.Now().UTC().Format("2006-01-02 15:04:05 UTC")
-	_ = lockFile.Truncate(0)
-	_, _ = lockFile.WriteAt(fmt.Appendf(nil, "%s%d on %s, since %s\n", lockHolderPrefix, os.Getpid(), hostname, now), 0)
+	_ = s.lockFile.Truncate(0)
+	_, _ = s.lockFile.WriteAt(fmt.Appendf(nil, "%s%d on %s, since %s\n", lockHolderPrefix, os.Getpid(), hostname, now), 0)
 	return nil
+}
+
+// ownsLockFile reports whether the lock file with the given content is the store's, and not a file of another program.
+// A crash can leave zeros in it. Beside stored runs, any other content is damage too, unless the file has a second name.
+func (s *Store) ownsLockFile(content string) bool {
+	if strings.HasPrefix(content, lockHolderPrefix) || strings.Trim(content, "\x00") == "" {
+		return true
+	}
+
+	runs, _ := listRunFiles(s.dir)
+	stat, err := s.dir.Stat(lockFileName)
+	return len(runs) > 0 && err == nil && stat.Nlink == 1
 }
 
 // openRegularFile opens a file of the store, and rejects anything but a regular file.
@@ -145,11 +158,11 @@ func listMatchingFiles(dir *safepath.Dir, glob string) ([]string, error) {
 	}), err
 }
 
-// LastComparableRun returns the newest stored run that shares a node with the report.
+// LastComparableRun returns the newest stored run that shares a node with the report, or for a remote run its targets.
 // Nodes that were renamed since then get their current names in the run's problems.
 // The parameter machine identifies this computer as in [Run.Machine], or is "".
 //
-// It returns the zero Run if the store is empty, and an error if the store has runs but none is comparable.
+// It returns the zero Run if the store is empty, and an error if the store has runs of nodes but none is comparable.
 // It skips damaged files, and returns a message about each of them.
 func (s *Store) LastComparableRun(current report.Report, machine string) (last Run, damaged []string, err error) {
 	names, err := listRunFiles(s.dir)
@@ -157,20 +170,25 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 		return Run{}, nil, err
 	}
 
+	isRemote := slices.Contains(current.VantageNames(), remote.VantageName)
 	var foreignNodes []string // the nodes of the newest stored run that shares no node with the report
 	for _, name := range slices.Backward(names) {
 		run, err := readRunFile(s.dir, name, decodeRunSummary)
 		renames := run.detectNodeRenames(current.AllNodeNames(), machine)
-		if err == nil && !run.sharesNodeWith(current, renames) {
+
+		switch {
+		case err != nil:
+		case run.isRemote() != isRemote, run.Targets != nil && !run.Targets.Match(current.Run.Targets):
+			continue
+		case !run.sharesNodeWith(current, renames):
 			if len(foreignNodes) == 0 {
 				foreignNodes = run.Nodes
 			}
 			continue
-		}
-
-		if err == nil {
+		default:
 			run, err = readRunFile(s.dir, name, decodeFullRun)
 		}
+
 		if isUnknownVersion(err) {
 			return Run{}, damaged, err
 		}
@@ -179,10 +197,10 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 			continue
 		}
 
-		for i, problem := range run.Problems {
-			run.Problems[i].Result = renames.Result(problem.Result)
+		if run.hasUnknownTargets() {
+			return run.narrowTo(current), damaged, nil
 		}
-		return run, damaged, nil
+		return run.withRenames(renames), damaged, nil
 	}
 
 	switch {
@@ -210,12 +228,22 @@ func (r Run) detectNodeRenames(currentNames []string, machine string) report.Nod
 	renames := report.DetectRenames(r.Nodes, currentNames)
 
 	isSameMachine := machine != "" && machine == r.Machine && len(r.Nodes) == 1
-	// A remote run is about other servers than the machine on which it runs.
-	isRemote := slices.Contains(r.Nodes, remote.VantageName) || slices.Contains(currentNames, remote.VantageName)
-	if isSameMachine && !isRemote && !slices.Contains(currentNames, r.Nodes[0]) {
+	if isSameMachine && !slices.Contains(currentNames, r.Nodes[0]) {
 		renames[r.Nodes[0]] = currentNames[0]
 	}
 	return renames
+}
+
+// withRenames returns the run with the current names of its nodes.
+func (r Run) withRenames(renames report.NodeRenames) Run {
+	for problem := range xslices.Pointers(r.Problems) {
+		problem.Result = renames.Result(problem.Result)
+		problem.News.Nodes = xslices.Map(problem.News.Nodes, renames.Node)
+	}
+	for source, nodes := range r.NodeLists {
+		r.NodeLists[source] = xslices.Map(nodes, renames.Node)
+	}
+	return r
 }
 
 // Save adds the run to the store atomically, and removes older runs if the store exceeds its limits.
@@ -232,13 +260,18 @@ func (s *Store) Save(run Run) error {
 	return s.pruneBySize(names)
 }
 
-// Replace adds the run to the store atomically, and then removes all earlier runs.
+// Replace adds the run to the store atomically, and then removes the earlier runs. A remote run removes only those with
+// its own targets, and no other run removes a remote one.
 func (s *Store) Replace(run Run) error {
 	names, err := s.add(run)
 	if err != nil {
 		return err
 	}
-	return s.removeFiles(names[:len(names)-1])
+
+	return s.removeFiles(xslices.Filter(names[:len(names)-1], func(name string) bool {
+		earlier, err := readRunFile(s.dir, name, decodeRunSummary)
+		return err != nil || run.supersedes(earlier)
+	}))
 }
 
 // add writes the run's file, and returns the names of all run files, the oldest first.

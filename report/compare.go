@@ -13,8 +13,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -116,6 +118,9 @@ func (r RunInfo) optionalInputNames() []string {
 func nameEntryAfter(head *Result) string {
 	return strings.TrimSpace(head.ref().String() + " " + head.Vantage)
 }
+
+// isDeparture reports whether the change is that of a node which is no longer checked, and not that of a problem.
+func (c Change) isDeparture() bool { return c.News.IsRemoved && c.Check == "" }
 
 // WasHead reports whether the problem is known to have headed its entry in the earlier run.
 func (c Change) WasHead() bool { return c.earlierEntry == nameEntryAfter(&c.Result) }
@@ -277,6 +282,8 @@ type checkSummaryIndex struct {
 	byVantage map[checkAndNodeKey]checkSummary
 	byCheck   map[string]checkSummary  // by check ID, summarised over all probing nodes
 	successes map[string]mark.Attempts // by probing node, from all checks
+	// hasCustomResult holds the names of the custom checks, with each node that has run them, and with "".
+	hasCustomResult map[checkAndNodeKey]bool
 }
 
 func newCheckSummaryIndex(report Report) checkSummaryIndex {
@@ -286,12 +293,18 @@ func newCheckSummaryIndex(report Report) checkSummaryIndex {
 		byVantage: map[checkAndNodeKey]checkSummary{},
 		byCheck:   map[string]checkSummary{},
 		successes: map[string]mark.Attempts{},
+
+		hasCustomResult: map[checkAndNodeKey]bool{},
 	}
 
 	for _, result := range report.Findings {
 		key := result.checkAndNodeKey()
 		index.byVantage[key] = index.byVantage[key].withResult(result)
 		index.byCheck[result.Check] = index.byCheck[result.Check].withResult(result)
+		if name := result.customName(); name != "" {
+			index.hasCustomResult[checkAndNodeKey{name, result.Vantage}] = true
+			index.hasCustomResult[checkAndNodeKey{name, ""}] = true
+		}
 		if len(result.successes) > 0 {
 			index.successes[result.Vantage] = index.successes[result.Vantage].With(result.successes)
 		}
@@ -325,6 +338,14 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 		return x.explainUnobservedNode(problem.Vantage)
 	}
 
+	// The passes of other nodes, or of other custom checks, say nothing about one that has dropped out.
+	if nodes := problem.News.Nodes; len(x.report.Platform.Nodes) > 0 && len(nodes) > 0 && !slices.ContainsFunc(nodes, x.isNode) {
+		return ChangeUnchecked, listWithAnd(nodes, maxNamesInList) + english.ByCount(len(nodes), " is", " are") + " no longer among the nodes"
+	}
+	if name := problem.customName(); name != "" && !x.hasRunCustomCheck(name, problem.Vantage) {
+		return ChangeUnchecked, "the custom check " + name + " did not run"
+	}
+
 	outcome, wasRun := x.byVantage[problem.checkAndNodeKey()]
 	if wasRun && len(problem.News.Failures) > 0 {
 		return x.explainFailedAttempts(problem)
@@ -339,7 +360,7 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	missingInputs := xslices.Filter(problem.Given, func(input string) bool {
 		return !slices.Contains(run.optionalInputNames(), input)
 	})
-	isAboutKnownNode := slices.Contains(x.nodeNames, problem.nodeName())
+	isAboutKnownNode := x.isNode(problem.nodeName())
 
 	switch {
 	case !wasRun && len(run.Asked)+len(run.Skipped) > 0:
@@ -364,9 +385,16 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	return ChangeGone, ""
 }
 
+func (x checkSummaryIndex) isNode(name string) bool { return slices.Contains(x.nodeNames, name) }
+
+// hasRunCustomCheck reports whether the custom check may have a result from the node, or from any node if that is "".
+func (x checkSummaryIndex) hasRunCustomCheck(name, node string) bool {
+	return x.byCheck[custom.CheckID].hasCountedPasses || x.hasCustomResult[checkAndNodeKey{name, node}]
+}
+
 // explainUnobservedNode returns what has become of the earlier problems of a node that ran no probes this time.
 func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, reason string) {
-	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !slices.Contains(x.nodeNames, node)
+	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !x.isNode(node)
 	if hasLeftPlatform {
 		return ChangeGone, ""
 	}

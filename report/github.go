@@ -19,23 +19,26 @@ var (
 	githubPropertyEscaper = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 )
 
+// githubLogEscaper keeps text from being a command. The runner looks for "::" after any leading spaces of a line, and for
+// the older "##[" anywhere (actions/runner, src/Runner.Common/ActionCommand.cs).
+var githubLogEscaper = strings.NewReplacer("\n", "\n  | ", "\r", " ", "##[", "## [")
+
 // WriteGitHub writes the report as workflow commands, which GitHub Actions shows as annotations.
 // Each failure becomes an error, each warning or unknown becomes a warning, and the verdict becomes a notice.
 func WriteGitHub(w io.Writer, report Report) error {
 	describer := newDescriber(report)
 	describer.entryNumbers = nil
 
-	var errorLines, warningLines []string
+	var errors, warnings []annotation
 	for _, outage := range describer.describeWaivedOutages(report.overview().waivedOutages) {
-		warningLines = append(warningLines, "::warning title=carbonio-check::"+githubMessageEscaper.Replace(outage))
+		warnings = append(warnings, annotation{programTitle, outage})
 	}
 	for _, section := range report.overview().sections {
 		for _, entry := range section.entries {
-			arguments := describer.githubAnnotationArguments(entry)
 			if section.status == checks.Fail {
-				errorLines = append(errorLines, "::error"+arguments)
+				errors = append(errors, describer.annotate(entry))
 			} else {
-				warningLines = append(warningLines, "::warning"+arguments)
+				warnings = append(warnings, describer.annotate(entry))
 			}
 		}
 	}
@@ -44,15 +47,30 @@ func WriteGitHub(w io.Writer, report Report) error {
 	for _, limit := range describeVerdictLimits(report) {
 		verdict += "\n" + limit
 	}
-	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n",
-		joinGitHubAnnotations(errorLines, "::error"),
-		joinGitHubAnnotations(warningLines, "::warning"),
-		githubMessageEscaper.Replace(verdict))
+	notice := annotation{programTitle, verdict}
+
+	_, err := io.WriteString(w, formatAnnotations("error", errors)+formatAnnotations("warning", warnings)+notice.command("notice"))
 	return err
 }
 
-// githubAnnotationArguments returns the title and message of an entry's annotation, which follow the command's name.
-func (d describer) githubAnnotationArguments(entry *problemEntry) string {
+// programTitle is the title of an annotation that belongs to no check.
+const programTitle = "carbonio-check"
+
+// An annotation is one message that GitHub shows beside a job.
+type annotation struct{ title, message string }
+
+// command returns the workflow command that creates the annotation.
+func (a annotation) command(level string) string {
+	return "::" + level + " title=" + githubPropertyEscaper.Replace(a.title) + "::" + githubMessageEscaper.Replace(a.message) + "\n"
+}
+
+// logText returns the annotation as plain lines of the log.
+func (a annotation) logText(level string) string {
+	return githubLogEscaper.Replace(level+" in "+a.title+": "+a.message) + "\n"
+}
+
+// annotate returns the annotation for an entry.
+func (d describer) annotate(entry *problemEntry) annotation {
 	lines := summarizeLocalFaults(entry.lines)
 	message := d.describeLine(lines[0], maxNamesInList)
 	if len(lines) > 1 {
@@ -68,16 +86,25 @@ func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 		message += "\nfix:\n" + fix
 	}
 
-	return " title=" + githubPropertyEscaper.Replace(entry.lines[0].check) + "::" + githubMessageEscaper.Replace(message)
+	return annotation{entry.lines[0].check, message}
 }
 
-// joinGitHubAnnotations returns GitHub annotations of one severity, each on a line.
-// If there are more than GitHub shows, the last line counts the rest.
-func joinGitHubAnnotations(annotations []string, command string) string {
+// formatAnnotations returns the commands for the annotations of one level. If there are more than GitHub shows, the last
+// command counts the rest, which follows as plain text.
+func formatAnnotations(level string, annotations []annotation) string {
+	var rest []annotation
 	if len(annotations) > maxGitHubAnnotationsPerLevel {
 		const kept = maxGitHubAnnotationsPerLevel - 1
-		rest := fmt.Sprintf("%s title=carbonio-check::and %d more; see the log", command, len(annotations)-kept)
-		annotations = append(annotations[:kept:kept], rest)
+		rest = annotations[kept:]
+		annotations = append(annotations[:kept:kept], annotation{programTitle, fmt.Sprintf("and %d more; see the log", len(rest))})
 	}
-	return strings.Join(append(annotations, ""), "\n")
+
+	var text strings.Builder
+	for _, shown := range annotations {
+		text.WriteString(shown.command(level))
+	}
+	for _, logged := range rest {
+		text.WriteString(logged.logText(level))
+	}
+	return text.String()
 }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"encoding/xml"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
@@ -119,7 +121,15 @@ func newJUnitReport(report Report) junitReport {
 		ensureSuite(vantage)
 	}
 
-	for _, testCase := range collectTestCases(report) {
+	testCases := collectTestCases(report)
+	notes := describeVerdictLimits(report)
+	if report.options.ApplicableOnly {
+		total := len(testCases)
+		testCases = slices.DeleteFunc(testCases, (*testCaseResults).isNotApplicable)
+		notes = append(notes, "--applicable-only has left out "+english.Count(total-len(testCases), "test")+" of another phase, role or system")
+	}
+
+	for _, testCase := range testCases {
 		node := testCase.results[0].Vantage
 		if len(report.Run.Vantages) > 1 {
 			// A test case goes into the suite of the node that the finding is about. The node that reported the finding
@@ -138,18 +148,28 @@ func newJUnitReport(report Report) junitReport {
 		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report.Coverage.Skipped)))
 	}
 
-	notes := listJUnitNotes(report)
 	for _, suite := range suites {
-		suite.Properties = append(suite.Properties, notes...)
+		suite.Properties = append(suite.Properties, numberNotes(notes)...)
+		slices.SortStableFunc(suite.Cases, func(a, b junitCase) int { return cmp.Compare(a.rank(), b.rank()) })
 	}
+	slices.SortStableFunc(suites, func(a, b *junitSuite) int { return cmp.Compare(a.rank(), b.rank()) })
 	return sumJUnitSuites(report.Run, suites...)
 }
 
-// listJUnitNotes returns the lines below the verdict as the properties "note.1", "note.2" and so on. They are numbered,
-// because CI servers keep one value for each name.
-func listJUnitNotes(report Report) []junitProperty {
+// rank puts failures first, and then errors, because some viewers keep the order of the file.
+func (c junitCase) rank() int {
+	return slices.Index([]bool{c.Failure != nil, c.Error != nil, true}, true)
+}
+
+func (s *junitSuite) rank() int {
+	return slices.Index([]bool{s.Failures > 0, s.Errors > 0, true}, true)
+}
+
+// numberNotes returns the lines as the properties "note.1", "note.2" and so on. They are numbered, because CI servers
+// keep one value for each name.
+func numberNotes(lines []string) []junitProperty {
 	var notes []junitProperty
-	for i, line := range describeVerdictLimits(report) {
+	for i, line := range lines {
 		notes = append(notes, junitProperty{"note." + strconv.Itoa(i+1), line})
 	}
 	return notes

@@ -112,6 +112,11 @@ func caseOutcomeOf(result *Result) caseOutcome {
 	return caseUnknown
 }
 
+// isNotApplicable reports whether the check is for another phase, role or system on every node.
+func (c *testCaseResults) isNotApplicable() bool {
+	return xslices.All(c.results, func(result *Result) bool { return result.isNotApplicable && caseOutcomeOf(result) == caseInapplicable })
+}
+
 // toJUnit returns the XML element for the test case.
 // It sorts the results so that the most serious, which decides the case's outcome, is first.
 func (c *testCaseResults) toJUnit(options Options) junitCase {

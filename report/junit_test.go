@@ -124,18 +124,37 @@ func TestJUnitWithoutTheCause(t *testing.T) {
 func TestJUnitSuites(t *testing.T) {
 	suites := checkJUnit(t, fleetScenario().report(Options{})).Suites
 	require.Len(t, suites, 16, "15 nodes and the platform")
-	require.Equal(t, "mbox1.example.com", suites[3].Hostname)
-	require.Equal(t, "2026-07-01T09:30:00", suites[3].Timestamp)
-	require.Equal(t, "2.140", suites[3].Time)
+	byName := map[string]*junitSuite{}
+	for _, suite := range suites {
+		byName[suite.Name] = suite
+	}
+
+	mailstore := byName["mbox1.example.com"]
+	require.Equal(t, "mbox1.example.com", mailstore.Hostname)
+	require.Equal(t, "2026-07-01T09:30:00", mailstore.Timestamp)
+	require.Equal(t, "2.140", mailstore.Time)
 	require.Equal(t, []junitProperty{
 		{"run", "0123456789abcdef"},
 		{"version", "0.1.0"},
 		{"release", "26.6"},
 		{"phase", "preinstall"},
 		{"os", "Ubuntu 24.04.1 LTS"},
-	}, suites[3].Properties)
-	require.Equal(t, "platform", suites[15].Name)
-	require.Equal(t, "carbonio.hosts", suites[15].Cases[0].Class)
+	}, mailstore.Properties)
+	require.Equal(t, "carbonio.storage", byName["platform"].Cases[0].Class)
+}
+
+func TestJUnitStartsWithTheFailures(t *testing.T) {
+	suites := checkJUnit(t, fleetScenario().report(Options{})).Suites
+	require.NotNil(t, suites[0].Cases[0].Failure)
+
+	for i, suite := range suites[1:] {
+		require.False(t, suite.Failures > 0 && suites[i].Failures == 0, "%s follows a suite without a failure", suite.Name)
+	}
+	for _, suite := range suites {
+		for _, testCase := range suite.Cases[:suite.Failures] {
+			require.NotNil(t, testCase.Failure, testCase.Name)
+		}
+	}
 }
 
 // junitCases returns the test cases by suite, class and name, which is how a CI server identifies them.

@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -83,8 +84,9 @@ func TestGitHubShowsTen(t *testing.T) {
 		output := render(t, WriteGitHub, fortyProblemsScenario(status).report(Options{}))
 		require.Equal(t, 10, strings.Count("\n"+output, "\n"+command), output)
 		require.Contains(t, output, "and 31 more")
+		require.Len(t, regexp.MustCompile(`(?m)^(error|warning) in a\.c\d+: `).FindAllString(output, -1), 31, "the log has the rest")
 		for line := range strings.Lines(output) {
-			require.True(t, strings.HasPrefix(line, "::"), "text from a finding starts a line: %s", line)
+			require.Regexp(t, `^(::(error|warning|notice) title=|(error|warning) in a\.c\d+: |  \| )`, line, "text from a finding starts a line")
 		}
 	}
 }
@@ -140,4 +142,9 @@ func TestMarkdownIsText(t *testing.T) {
 	require.Contains(t, output, `\<script\> \*bold\* \[link\](http://x) \@all`)
 	require.Contains(t, output, " ```` ``` ````<br>` # a heading `\n")
 	require.Contains(t, output, "\n`````\necho ````\n`````\n")
+}
+
+func TestGitHubLogHasNoCommand(t *testing.T) {
+	text := annotation{"site.command", "a ##[error]b\n  ::error::c\r::error::d"}.logText("error")
+	require.Equal(t, "error in site.command: a ## [error]b\n  |   ::error::c ::error::d\n", text)
 }

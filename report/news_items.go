@@ -42,7 +42,7 @@ func listIncidentNews(report Report, changes []Change) []news.Item {
 	past := map[string][]Change{}
 	for _, change := range changes {
 		switch kind := newsKinds[change.Kind]; {
-		case kind == news.Unchecked && change.News.Harm == news.Harmless:
+		case kind == news.Unchecked && change.News.Harm == news.Harmless && !change.News.IsRemoved:
 			// A check that no longer applies is news only to a reader who waits for the end of an outage.
 		case kind.IsOpen():
 			open[change.Key()] = change
@@ -144,6 +144,8 @@ func newItem(changes []Change) news.Item {
 		Former: lead.FormerNews,
 		Since:  lead.Since,
 		IsLate: lead.IsLate,
+
+		CustomCheck: lead.customName(),
 	}
 
 	var nodes []string
@@ -203,6 +205,9 @@ func describePastEntry(changes []Change, passMessage string) string {
 	lead := changes[0]
 	if lead.Kind == ChangeWaived {
 		return withCheckTag(lead.Message, lead.Check) + "\n" + lead.Waived.String()
+	}
+	if lead.isDeparture() {
+		return lead.Reason + ". If that is intended, nothing needs to be done."
 	}
 
 	var lines []string

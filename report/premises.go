@@ -94,12 +94,16 @@ func describeVerdictLimits(report Report) []string {
 	return xslices.Map(limits, verdictLimit.String)
 }
 
-// describeVerdictWarnings returns the caveats, and a line for each way of installing that will fail.
+// describeVerdictWarnings returns the caveats, a line for each way of installing that will fail, and one for an exit status
+// that the verdict does not explain.
 func describeVerdictWarnings(report Report) []verdictLimit {
 	limits := xslices.Map(report.Run.Caveats, report.describeCaveat)
 	for _, failing := range report.Run.FailingMethods {
 		text := failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
 		limits = append(limits, verdictLimit{text: text})
+	}
+	if report.ExitCode() == exitWarnings {
+		limits = append(limits, verdictLimit{text: "the exit status is 4, because --fail-on warn counts warnings"})
 	}
 	return limits
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxPrometheusSamples limits the measured values that are written, because Prometheus keeps a series for each.
@@ -26,6 +27,7 @@ func WritePrometheus(w io.Writer, report Report) error {
 	output.writeOutageCounts(report.overview())
 	output.writeServiceStates(report.Services)
 	output.writeCheckStatuses(report.Findings)
+	output.writeCustomStatuses(report.Findings)
 	output.writeMeasurements(report)
 
 	_, err := io.WriteString(w, output.String())
@@ -96,25 +98,40 @@ func (w *prometheusWriter) writeServiceStates(services []serviceResult) {
 	}
 }
 
+const severityLegend = "0 passed, 1 skipped or waived, 2 warning, 3 unknown, 4 failed."
+
 func (w *prometheusWriter) writeCheckStatuses(results []Result) {
-	var checkIDs []string
+	w.declareGauge("status", "The worst finding of a check: "+severityLegend)
+	w.writeWorstSeverities("status", "check", results, func(result Result) string { return result.Check })
+}
+
+// writeCustomStatuses writes a series for each custom check, because one that fails would hide the next in their common series.
+func (w *prometheusWriter) writeCustomStatuses(results []Result) {
+	if results = xslices.Filter(results, func(result Result) bool { return result.customName() != "" }); len(results) > 0 {
+		w.declareGauge("custom_status", "The worst finding of a custom check: "+severityLegend)
+		w.writeWorstSeverities("custom_status", "name", results, Result.customName)
+	}
+}
+
+// writeWorstSeverities writes a sample for each value of the label, with the worst of the results that have this value.
+func (w *prometheusWriter) writeWorstSeverities(metric, label string, results []Result, valueOf func(Result) string) {
+	var values []string
 	worstSeverities := map[string]int{}
 	for _, result := range results {
-		if _, isKnown := worstSeverities[result.Check]; !isKnown {
-			checkIDs = append(checkIDs, result.Check)
+		value := valueOf(result)
+		if _, isKnown := worstSeverities[value]; !isKnown {
+			values = append(values, value)
 		}
 
 		status := result.Status
 		if result.Waived != nil {
 			status = checks.Skip
 		}
-		worstSeverities[result.Check] = max(worstSeverities[result.Check], judged.Severity(status))
+		worstSeverities[value] = max(worstSeverities[value], judged.Severity(status))
 	}
 
-	w.declareGauge("status",
-		"The worst finding of a check: 0 passed, 1 skipped or waived, 2 warning, 3 unknown, 4 failed.")
-	for _, checkID := range checkIDs {
-		fmt.Fprintf(w, "carbonio_check_status{check=%s} %d\n", quoteLabel(checkID), worstSeverities[checkID])
+	for _, value := range values {
+		fmt.Fprintf(w, "carbonio_check_%s{%s=%s} %d\n", metric, label, quoteLabel(value), worstSeverities[value])
 	}
 }
 

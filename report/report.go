@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -51,6 +52,8 @@ type Options struct {
 	ListsEveryPass bool
 	// ShowsOnlyProblems keeps the facts, the passes and the reminders off the terminal.
 	ShowsOnlyProblems bool
+	// ApplicableOnly keeps the checks of another phase, role or system out of the JUnit format.
+	ApplicableOnly bool
 	// WritesPlaybook is set if the playbook is among the outputs, so that the report recommends no script.
 	WritesPlaybook bool
 	// Invocation makes the commands that the report recommends fit the user's command line.
@@ -80,6 +83,10 @@ type RunInfo struct {
 	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.
 	// The command line gives its reason in Notes instead.
 	UnusedConfig string `json:"-"`
+	// NodeSource names where the list of nodes comes from. It is empty unless that source was read completely.
+	NodeSource string `json:"-"`
+	// Targets is set for a remote run.
+	Targets remote.Targets `json:"-"`
 	// Login is how Ansible logged in to the nodes. Suggested Ansible commands do the same.
 	Login AnsibleLogin `json:"-"`
 	// Scenario and Edition determine which requirements apply. The edition is empty if it is unknown.

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/diagnosis/similar"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
@@ -98,6 +99,8 @@ type Result struct {
 	exampleInventory string
 	// isOnNoCandidate holds the trait [mark.NoCandidate].
 	isOnNoCandidate bool
+	// isNotApplicable holds the trait [mark.NotApplicable].
+	isNotApplicable bool
 	// hasOmission is set if the result's check has left something unchecked that is named beside the verdict.
 	hasOmission bool
 	// hidesProblem holds the trait [mark.HidesProblem], and hiddenHeadline the problem's headline, if it has one.
@@ -229,6 +232,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		result.hiddenHeadline = finding.Marks.Headline().Problem
 	}
 	result.isOnNoCandidate = finding.Marks.Has(mark.NoCandidate)
+	result.isNotApplicable = finding.Marks.Has(mark.NotApplicable)
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
@@ -312,6 +316,9 @@ func (r Result) nodeName() string {
 	}
 	return r.node
 }
+
+// customName returns the name of the custom check that the result is about, or "".
+func (r Result) customName() string { return custom.NameIn(r.Check, r.Target) }
 
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }

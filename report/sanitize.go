@@ -32,7 +32,7 @@ func sanitizeLines(lines []string) []string {
 }
 
 func sanitizeRunInfo(run RunInfo) RunInfo {
-	sanitizeInPlace(&run.ID, &run.Tool, &run.Release, &run.Upgrade, &run.Inventory, &run.Assumed, &run.Guess.Caveat)
+	sanitizeInPlace(&run.ID, &run.Tool, &run.Release, &run.Upgrade, &run.Inventory, &run.Assumed, &run.NodeSource, &run.Guess.Caveat)
 	for _, list := range []*[]string{&run.Config, &run.Asked, &run.Skipped, &run.Notes, &run.SkipNotes, &run.Unexamined, &run.Caveats} {
 		*list = sanitizeLines(*list)
 	}

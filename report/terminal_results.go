@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -18,6 +19,9 @@ import (
 
 // isNamed reports whether the user has asked for the check, or for its subject.
 func (p *terminalPage) isNamed(checkID string) bool {
+	if checkID == custom.CheckID && slices.ContainsFunc(p.typedNames, custom.IsID) {
+		return true
+	}
 	return slices.Contains(p.typedNames, checkID) || slices.Contains(p.typedNames, checkid.SubjectOf(checkID))
 }
 

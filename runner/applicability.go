@@ -29,47 +29,62 @@ func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 	return probingNode{Vantage: vantage, node: node, inTopology: inTopology && !pernode.IsUnlisted(scope, vantage.Node)}
 }
 
-// skipReason returns why the check does not apply to this node, or "" if it applies. A check normally applies only to
-// nodes with certain components. That limit is lifted if the user asked for the check by name and also gave the setting
-// that the check requires.
-func (v probingNode) skipReason(
+// An exclusion says why a check does not run on a node. The zero value means that it runs.
+type exclusion struct {
+	reason string
+	// isForOthers is set if the check is for another phase, role or kind of platform, and so leaves nothing open.
+	isForOthers bool
+}
+
+func (e exclusion) finding(check *checks.Check, node string) checks.Finding {
+	skip := check.Skip(checks.Unobserved(node), "", "%s", e.reason)
+	if e.isForOthers {
+		return pernode.NotApplicable(skip)
+	}
+	return skip
+}
+
+// exclusionOf returns why the check does not apply to this node. A check normally applies only to nodes with certain
+// components. That limit is lifted if the user asked for the check by name and also gave the setting that the check requires.
+func (v probingNode) exclusionOf(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
-) string {
+) exclusion {
 	if v.IsRemote {
 		if reason := remote.ExplainAbsence(module.Name, scope.Topology); reason != "" {
-			return reason
+			return exclusion{reason: reason}
 		}
 		if check.NeedsNode != "" {
-			return "can be checked only on the node itself"
+			return exclusion{reason: "can be checked only on the node itself"}
 		}
 	}
 	if reason := phaseSkipReason(check, scope, v.Vantage); reason != "" {
-		return reason
+		isBlocked := v.Stage == stage.Unfinished && slices.Contains(check.Phases, checks.Health)
+		return exclusion{reason: reason, isForOthers: !isBlocked}
 	}
 
 	if reason := scenarioSkipReason(check, scope); reason != "" && !isSkippedByTarget(check, scope) {
-		return reason
+		return exclusion{reason: reason, isForOthers: scope.Topology.IsMembershipKnown()}
 	}
 
 	hasInventory := scope.Topology.InventoryOrList() != nil
 	isRequested := check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope)
 	switch {
 	case v.IsRemote:
-		return ""
+		return exclusion{}
 	case isRequested && (scope.Topology.HostList != nil || len(check.Components) == 0):
-		return "" // This includes the control node, which has the files of a new certificate.
+		return exclusion{} // This includes the control node, which has the files of a new certificate.
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
-		return "this machine is not a node of the platform"
+		return exclusion{reason: "this machine is not a node of the platform", isForOthers: true}
 	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope), v.triesSetting(check, scope):
-		return ""
+		return exclusion{}
 	case check.Wants != nil && soleserver.MayBe(scope, v.Node) && !check.Wants.Given(scope):
-		return notConfiguredReason(check.Wants)
+		return exclusion{reason: notConfiguredReason(check.Wants)}
 	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown(), soleserver.MayBe(scope, v.Node):
-		return "the components of this node are unknown without an inventory (-i)"
+		return exclusion{reason: "the components of this node are unknown without an inventory (-i)"}
 	}
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
-	return "this node has no " + strings.Join(titles, " or ")
+	return exclusion{reason: "this node has no " + strings.Join(titles, " or "), isForOthers: true}
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are
@@ -152,7 +167,7 @@ func PredictSkipReasons(
 	for check, outcome := range outcomes {
 		// A check that is derived from other checks has no meaningful findings in a dry run, so they are ignored.
 		if judged.IsDerived(check) {
-			reasons[check] = self.skipReason(suite.Module(check), check, selection, scope)
+			reasons[check] = self.exclusionOf(suite.Module(check), check, selection, scope).reason
 		} else if !outcome.judged && !outcome.unknown {
 			reasons[check] = outcome.skipReason
 		}

@@ -134,5 +134,5 @@ func fromVantage(node string) checks.Provenance { return checks.Inferred(node) }
 
 // skipReasonFor returns why the check of an ordinary module does not apply to the vantage, or "" if it applies.
 func skipReasonFor(check *checks.Check, selection Selection, scope checks.Scope, vantage checks.Vantage) string {
-	return newProbingNode(scope, vantage).skipReason(&checks.Module{}, check, selection, scope)
+	return newProbingNode(scope, vantage).exclusionOf(&checks.Module{}, check, selection, scope).reason
 }

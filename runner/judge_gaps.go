@@ -17,10 +17,10 @@ import (
 // collectCheckFindings adds the judge's findings for one check. For each probing node without a finding, it adds one of
 // status Skip or Unknown. It drops the findings of nodes to which the check does not apply.
 func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, fromJudge []*checks.Finding) {
-	skipReasons := map[string]string{}
+	exclusions := map[string]exclusion{}
 	onlyWarns := map[string]bool{}
 	for _, vantage := range c.vantages {
-		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
+		exclusions[vantage.Node] = c.exclusionOf(module, check, vantage)
 		onlyWarns[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
 	}
 	skipsEachTarget := isSkippedByTarget(check, c.run.Scope)
@@ -49,7 +49,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		if skipsEachTarget {
 			*finding = check.Skip(checks.Inferred(finding.Vantage), finding.Target, "%s", scenarioSkipReason(check, c.run.Scope))
 		}
-		if skipReasons[finding.Vantage] == "" || failsEveryRole {
+		if exclusions[finding.Vantage].reason == "" || failsEveryRole {
 			judged.FillNode(finding, c.isNode)
 			c.findings = append(c.findings, withCheckDefaults(*finding))
 		}
@@ -72,8 +72,8 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 	for _, vantage := range c.vantages {
 		node := vantage.Node
 		switch {
-		case skipReasons[node] != "":
-			c.findings = append(c.findings, check.Skip(checks.Unobserved(node), "", "%s", skipReasons[node]))
+		case exclusions[node].reason != "":
+			c.findings = append(c.findings, exclusions[node].finding(check, node))
 		case !vantage.inTopology && hasFinding[node] && check.Wants != nil:
 			// The control node records only its own subjects as selected, although it has checked a configured file too.
 		case !c.run.checksSelectedOn(node).Has(check.ID):
@@ -94,15 +94,14 @@ func (m MergedRun) checksSelectedOn(node string) Selection {
 	return m.Asked
 }
 
-// skipReason returns why the check does not apply to the given node, or "" if it applies. Some checks run only if the
-// user gives a setting, such as a bucket. If such a check's probes ran on the node, the user must have given the
-// setting there, so the check applies.
-func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage probingNode) string {
-	reason := vantage.skipReason(module, check, c.run.checksSelectedOn(vantage.Node), c.run.Scope)
-	if reason != "" && check.Wants != nil && len(c.observationsFor(module, check, vantage.Node)) > 0 {
-		return ""
+// exclusionOf returns why the check does not apply to the given node. Some checks run only if the user gives a setting,
+// such as a bucket. If such a check's probes ran on the node, the user must have given the setting there, so the check applies.
+func (c *findingCollector) exclusionOf(module *checks.Module, check *checks.Check, vantage probingNode) exclusion {
+	excluded := vantage.exclusionOf(module, check, c.run.checksSelectedOn(vantage.Node), c.run.Scope)
+	if excluded.reason != "" && check.Wants != nil && len(c.observationsFor(module, check, vantage.Node)) > 0 {
+		return exclusion{}
 	}
-	return reason
+	return excluded
 }
 
 // toolVersionPredatesCheck reports whether the node ran a version of carbonio-check that does not collect the check's
@@ -174,7 +173,8 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	case check.Wants != nil:
 		return check.Skip(basis, "", "%s", notConfiguredReason(check.Wants))
 	case c.allProbesPlanned(module, check, node):
-		return check.Skip(basis, "", "nothing to check")
+		// If all nodes are known, a probe has no targets only because the platform lacks what it examines.
+		return exclusion{reason: "nothing to check", isForOthers: c.run.Scope.Topology.IsMembershipKnown()}.finding(check, node)
 	}
 	return c.dataNotCollectedFinding(check, node)
 }

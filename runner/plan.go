@@ -201,7 +201,7 @@ func RequiredProbes(module *checks.Module, selection Selection, scope checks.Sco
 
 	var probes []checks.AnyProbe
 	for _, check := range module.Checks {
-		if !selection.runsProbesOf(check.ID) || self.skipReason(module, check, selection, scope) != "" {
+		if !selection.runsProbesOf(check.ID) || self.exclusionOf(module, check, selection, scope).reason != "" {
 			continue
 		}
 		probes = xslices.AppendMissing(probes, check.Probes...)

@@ -12,7 +12,7 @@ import (
 
 func (c *findingCollector) IsReported(failure checks.Finding) bool {
 	i := slices.IndexFunc(c.vantages, func(vantage probingNode) bool { return vantage.Node == failure.Vantage })
-	applies := i < 0 || c.skipReason(c.suite.Module(failure.Check), failure.Check, c.vantages[i]) == ""
+	applies := i < 0 || c.exclusionOf(c.suite.Module(failure.Check), failure.Check, c.vantages[i]).reason == ""
 	return applies && c.run.Asked.Has(failure.Check.ID)
 }
 
@@ -29,7 +29,7 @@ func (c *findingCollector) collectBystanderWarnings(output judged.Output, visibi
 			continue
 		}
 
-		applies := func(vantage probingNode) bool { return c.skipReason(output.Module, check, vantage) == "" }
+		applies := func(vantage probingNode) bool { return c.exclusionOf(output.Module, check, vantage).reason == "" }
 		if slices.ContainsFunc(c.vantages, applies) {
 			continue
 		}

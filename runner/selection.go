@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 )
@@ -26,7 +27,8 @@ type Selection struct {
 const AllChecksKeyword = "all"
 
 // Select parses names such as "all", "dns" or "dns.forward". It also selects the checks whose findings the named checks
-// are derived from. The error for an unknown name suggests subjects and checks that may be meant.
+// are derived from. The error for an unknown name suggests subjects and checks that may be meant. Any name of the form
+// "site.NAME" is accepted, because only the configuration knows the custom checks.
 func Select(suite checks.Suite, names []string) (Selection, error) {
 	names, err := resolveModuleAndCheckNames(suite, names)
 	if err != nil || len(names) == 0 || slices.Contains(names, AllChecksKeyword) {
@@ -71,7 +73,8 @@ func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, e
 		if !slices.Contains(known, current) {
 			current = resolveAlias(name)
 		}
-		if !slices.Contains(known, current) {
+		isCustom := custom.IsID(current) && suite.Check(custom.CheckID) != nil
+		if !slices.Contains(known, current) && !isCustom {
 			return nil, unknownNameError(suite, name, known)
 		}
 		resolved = append(resolved, current)
@@ -128,7 +131,8 @@ func (s Selection) examines(checkID string) bool {
 // IsRequested reports whether the user requested the check. It is false for a check that is selected only because
 // another check needs its findings.
 func (s Selection) IsRequested(checkID string) bool {
-	return (s.IsAll() || namesIncludeCheck(s.requested, checkID)) && !namesIncludeCheck(s.skipped, checkID)
+	hasRequestedTarget := checkID == custom.CheckID && slices.ContainsFunc(s.requested, custom.IsID)
+	return (s.IsAll() || namesIncludeCheck(s.requested, checkID) || hasRequestedTarget) && !namesIncludeCheck(s.skipped, checkID)
 }
 
 // IsNamed reports whether the check is selected through its module's name or its own ID, rather than through "all".
@@ -153,6 +157,9 @@ func (s Selection) union(other Selection) Selection {
 
 // namesIncludeCheck reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".
 func namesIncludeCheck(names []string, checkID string) bool {
+	if custom.IsID(checkID) {
+		return custom.IsAmong(names, checkID)
+	}
 	return slices.Contains(names, checkID) || slices.Contains(names, checkid.SubjectOf(checkID))
 }
 

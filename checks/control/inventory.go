@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -148,7 +147,7 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 	case !m.hasData():
 		return inventoryCheck.UnknownFromProbe(m, m.Vantage)
 	case m.skipReason != "" || inventory == nil:
-		return inventoryCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))
+		return m.skip(inventoryCheck)
 	case !wasRun:
 		return inventoryCheck.Skip(m, inventory.File, "ansible-inventory was not run")
 	case !ok:

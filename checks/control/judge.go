@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/platform"
 )
@@ -76,8 +77,8 @@ func (m controllerResult) judgeAnsibleAndCollections() []checks.Finding {
 		}
 	case m.skipReason != "":
 		return []checks.Finding{
-			ansibleCheck.Skip(m, m.Vantage, "%s", m.skipReason),
-			collectionsCheck.Skip(m, m.Vantage, "%s", m.skipReason),
+			m.skip(ansibleCheck),
+			m.skip(collectionsCheck),
 		}
 	}
 	return append([]checks.Finding{m.judgeAnsible()}, m.judgeCollections()...)
@@ -90,7 +91,7 @@ func (m controllerResult) explainMissingLogins() []checks.Finding {
 	case !m.hasData():
 		return []checks.Finding{sshCheck.UnknownFromProbe(m, m.Vantage)}
 	case m.skipReason != "" || m.scope.Topology.Inventory == nil:
-		return []checks.Finding{sshCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))}
+		return []checks.Finding{m.skip(sshCheck)}
 	}
 	return nil
 }
@@ -128,6 +129,15 @@ func collectControllerResults(scope checks.Scope, observations checks.Observatio
 		}
 	}
 	return machines
+}
+
+// skip returns the finding of a check that needs a control node with an inventory.
+func (m controllerResult) skip(check *checks.Check) checks.Finding {
+	finding := check.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))
+	if m.skipReason == notControlNodeMessage {
+		return pernode.NotApplicable(finding)
+	}
+	return finding
 }
 
 // A verdictFunc is a method of a check that creates a finding, such as Warn or Fail.

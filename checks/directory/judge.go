@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
@@ -146,7 +147,7 @@ func (d directoryState) skipAsOnlyServerOfKind(
 	if server.isTyped() {
 		return check.Skip(d, server.Name, "the servers that were read include only one %s", description)
 	}
-	return check.Skip(d, server.Name, "the platform has only one %s", description)
+	return pernode.NotApplicable(check.Skip(d, server.Name, "the platform has only one %s", description))
 }
 
 func (d directoryState) skipForSingleServer(check *checks.Check, server *serverState) checks.Finding {

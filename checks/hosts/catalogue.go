@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -15,7 +16,7 @@ var allChecks = []*checks.Check{
 }
 
 var syntaxCheck = &checks.Check{
-	ID:       "hosts.syntax",
+	ID:       checkid.HostsSyntax,
 	Title:    "Every line in /etc/hosts is valid",
 	Headline: checks.Headline{Problem: "/etc/hosts cannot be parsed", Repair: "/etc/hosts is valid again"},
 	Why: "The system silently ignores a malformed line, so the names on that line do not resolve. The address must come " +

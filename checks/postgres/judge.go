@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
@@ -192,11 +193,11 @@ func (c clusterState) judgeWithoutCluster(vantage string, observations checks.Ob
 
 		switch {
 		case c.scope.Topology.Inventory != nil:
-			findings = append(findings, check.Skip(unobserved, "",
-				"the inventory has fewer than two database nodes, so PostgreSQL runs without Patroni"))
+			findings = append(findings, pernode.NotApplicable(check.Skip(unobserved, "",
+				"the inventory has fewer than two database nodes, so PostgreSQL runs without Patroni")))
 		case knowsAllDatabaseNodes(c.scope):
-			findings = append(findings, check.Skip(unobserved, "",
-				"the platform has fewer than two database nodes, so PostgreSQL runs without Patroni"))
+			findings = append(findings, pernode.NotApplicable(check.Skip(unobserved, "",
+				"the platform has fewer than two database nodes, so PostgreSQL runs without Patroni")))
 		case hasPatroni:
 			findings = append(findings, check.Unknown(unobserved, clusterTarget,
 				"Patroni is installed on %s, but the other cluster members are unknown without an inventory", vantage))

@@ -7,14 +7,17 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
-	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/custom"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 // An Entry is one command under "site:" in the configuration.
 type Entry struct {
-	// Name identifies the entry. The report shows it as the target of the entry's findings.
+	// Name identifies the entry. It is the target of the entry's findings, and follows "site." on the command line.
 	Name string `json:"name" yaml:"name"`
 	// Command is the program and its arguments. It may contain a password, so it is left out of the JSON form,
 	// which is stored with the observations.
@@ -25,6 +28,8 @@ type Entry struct {
 	Nodes []string `json:"nodes,omitempty" yaml:"nodes"`
 	// User is the account that runs the command. It is optional.
 	User string `json:"user,omitempty" yaml:"user"`
+	// Timeout limits how long the command may run. It is optional; see [Entry.TimeLimit].
+	Timeout platform.Duration `json:"timeout,omitzero" yaml:"timeout"`
 	// Title, Reason and Remedy are the administrator's texts for the report. They are optional.
 	Title  string `json:"title,omitempty" yaml:"title"`
 	Reason string `json:"reason,omitempty" yaml:"reason"`
@@ -38,9 +43,15 @@ type Entry struct {
 	trustsSudoCaller bool
 }
 
-// entryNamePattern matches a single word.
-// Colons are excluded because a finding's target uses a colon as the separator after a node name.
-var entryNamePattern = lazyregexp.New(`^\w[\w.-]{0,63}$`)
+const (
+	// defaultTimeout is long enough for a plugin to report its own timeout, which is usually 10 seconds.
+	defaultTimeout = time.Minute
+	minTimeout     = time.Second
+	maxTimeout     = 10 * time.Minute
+)
+
+// TimeLimit returns how long the command may run.
+func (e *Entry) TimeLimit() time.Duration { return cmp.Or(time.Duration(e.Timeout), defaultTimeout) }
 
 // UnmarshalYAML decodes an entry, and returns an error if the entry cannot be run.
 // The YAML reader adds the line number to the error.
@@ -51,10 +62,10 @@ func (e *Entry) UnmarshalYAML(node *platform.YAMLNode) error {
 	}
 	e.line = node.Line
 
-	if !entryNamePattern.MatchString(e.Name) {
+	if !custom.IsValidName(e.Name) {
 		return errors.New("site: each entry needs a name of up to 64 letters, digits, dots, hyphens or underscores")
 	}
-	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validateNodeSelection()); err != nil {
+	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validateNodeSelection(), e.validateTimeout()); err != nil {
 		return fmt.Errorf("site: %s: %w", e.Name, err)
 	}
 	return nil
@@ -105,6 +116,13 @@ func (e *Entry) validateNodeSelection() error {
 	return nil
 }
 
+func (e *Entry) validateTimeout() error {
+	if limit := e.TimeLimit(); limit < minTimeout || limit > maxTimeout {
+		return fmt.Errorf("the timeout must be between %s and %.0fm", minTimeout, maxTimeout.Minutes())
+	}
+	return nil
+}
+
 func validateUniqueNames(entries []Entry) error {
 	lineByName := map[string]int{}
 	for _, entry := range entries {
@@ -116,10 +134,16 @@ func validateUniqueNames(entries []Entry) error {
 	return nil
 }
 
-func (e *Entry) runsOn(node platform.Node) bool {
+// RunsOn reports whether the entry selects the node, by a component or by its name.
+func (e *Entry) RunsOn(node platform.Node) bool {
 	return node.Has(e.Components...) || slices.ContainsFunc(e.Nodes, func(name string) bool {
 		return slices.Contains(fullAndShortNames(node), strings.ToLower(name))
 	})
+}
+
+// selectedEntries returns the configured entries that the user has selected for this run.
+func selectedEntries(scope checks.Scope) []Entry {
+	return xslices.Filter(siteCommandsSetting.Value(scope), func(entry Entry) bool { return scope.IsSelected(custom.ID(entry.Name)) })
 }
 
 // fullAndShortNames returns the full name and the first label of each node, in lower case.

@@ -8,10 +8,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/custom"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // These are the exit statuses of a Nagios plugin.
@@ -27,34 +31,81 @@ type commandResult = checks.ProbeResult[commandParams, commandData]
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	byNode := map[string][]checks.Finding{}
 	for result := range commandProbe.Results(observations) {
-		finding := addConfiguredTexts(judgeCommand(result), siteCommandsSetting.Value(scope))
-		byNode[result.Vantage] = append(byNode[result.Vantage], finding)
+		if scope.IsSelected(custom.ID(result.Target.Name)) {
+			finding := addConfiguredTexts(judgeCommand(result), siteCommandsSetting.Value(scope))
+			byNode[result.Vantage] = append(byNode[result.Vantage], finding)
+		}
 	}
 
 	findings := judgeUnknownNodeNames(scope)
+	unmatched := listUnmatched(scope, findings)
 	for _, vantage := range scope.Vantages {
-		executed := byNode[vantage.Node]
-		findings = append(findings, executed...)
-		findings = append(findings, judgeCommandsNotRun(scope, vantage.Node, executed)...)
+		onNode := slices.Concat(byNode[vantage.Node], judgeCommandsNotRun(scope, vantage.Node, byNode[vantage.Node]))
+		if len(onNode) == 0 {
+			onNode = append(onNode, skipIdleNode(scope, vantage.Node, unmatched))
+		}
+		findings = append(findings, onNode...)
 	}
-	markCommandsRunNowhere(scope, findings)
+
+	for finding := range xslices.Pointers(findings) {
+		*finding = withNameInHeadline(*finding)
+		if len(unmatched) > 0 {
+			finding.Marks.SetReminder(mark.Reminder{Name: describeChecks(unmatched), Reason: "no matching node"})
+		}
+	}
 	return findings, nil
 }
 
-// markCommandsRunNowhere gives the findings from before the installation a reminder of the commands that no node has run.
-func markCommandsRunNowhere(scope checks.Scope, findings []checks.Finding) {
+// listUnmatched returns the names of the entries that match no known node, unless one of the findings already shows that.
+func listUnmatched(scope checks.Scope, findings []checks.Finding) []string {
+	nodes := xslices.Map(scope.Vantages, func(vantage checks.Vantage) platform.Node { return scope.Node(vantage.Node) })
+	nodes = append(nodes, scope.Topology.Nodes...)
+
 	var names []string
-	for _, entry := range siteCommandsSetting.Value(scope) {
-		if !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return entry.runsOn(scope.Node(vantage.Node)) }) {
+	for _, entry := range selectedEntries(scope) {
+		isShown := slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Target == custom.NodesTargetPrefix+entry.Name })
+		if !isShown && !slices.ContainsFunc(nodes, entry.RunsOn) {
 			names = append(names, entry.Name)
 		}
 	}
+	return names
+}
 
-	for i := range findings {
-		if len(names) > 0 && scope.Vantage(findings[i].Vantage).Phase == checks.Preinstall {
-			findings[i].Marks.SetReminder(mark.Reminder{Name: english.Count(len(names), "custom check"), Reason: "no matching node", Hint: english.List(names)})
-		}
+// describeChecks returns a text such as "the custom checks relay and backup".
+func describeChecks(names []string) string {
+	return english.ByCount(len(names), "the custom check ", "the custom checks ") + english.List(names)
+}
+
+// skipIdleNode returns the finding for a node that has no command to run. Without it, reports would list this optional
+// check as "not configured". If nothing else was checked, its message is the only reason that the verdict gives.
+func skipIdleNode(scope checks.Scope, node string, unmatched []string) checks.Finding {
+	basis := checks.Unobserved(node)
+	runsHere := func(entry Entry) bool { return entry.RunsOn(scope.Node(node)) }
+
+	switch {
+	case len(unmatched) > 0:
+		return commandCheck.Skip(basis, "", "no known node matches %s", describeChecks(unmatched))
+	case slices.ContainsFunc(siteCommandsSetting.Value(scope), runsHere):
+		return commandCheck.Skip(basis, "", "none of this node's custom checks is selected")
 	}
+	return commandCheck.Skip(basis, "", "no custom checks are configured for this node")
+}
+
+// withNameInHeadline returns the finding with a headline that names its custom check. A headline reaches chat channels,
+// so it never has the command's output.
+func withNameInHeadline(finding checks.Finding) checks.Finding {
+	name := custom.NameIn(custom.CheckID, finding.Target)
+	label := custom.Label(name)
+
+	switch {
+	case name == "":
+		return finding
+	case finding.Status == checks.Unknown:
+		return headline.Mark(finding, label+" has no result", label+" has a result again")
+	case finding.Status == checks.Warn, finding.Status == checks.Fail:
+		return headline.Mark(finding, label+" does not pass", label+" passes again")
+	}
+	return finding
 }
 
 func judgeCommand(result commandResult) checks.Finding {
@@ -66,7 +117,8 @@ func judgeCommand(result commandResult) checks.Finding {
 	switch {
 	case probeErr.Code == checks.CodeTimeout:
 		return commandCheck.Unknown(result, name,
-			"the command %s of the custom check \"%s\" did not finish within %.0f seconds and was killed", program, name, commandTimeout.Seconds())
+			"the command %s of the custom check \"%s\" did not finish within %s and was killed", program, name,
+			english.Count(int(result.Target.Ask.timeLimit().Seconds()), "second"))
 	case probeErr.Code == checks.CodeOther, probeErr.Code == checks.CodePermissionDenied:
 		return commandCheck.Unknown(result, name, "%s", probeErr)
 	case !ok:
@@ -189,21 +241,19 @@ func trustedFormat(line string) shell.Format {
 	return shell.Format(strings.ReplaceAll(line, "%", "%%"))
 }
 
-// judgeCommandsNotRun returns findings for the configured commands that a node did not run. If no command is configured
-// for the node, it returns one "skipped" finding. Without that finding, reports would list this optional check as "not
-// configured".
+// judgeCommandsNotRun returns findings for the configured commands that a node did not run.
 func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.Finding) []checks.Finding {
 	node := scope.Node(vantage)
 	basis := checks.Unobserved(vantage)
 
 	var findings []checks.Finding
-	for _, entry := range siteCommandsSetting.Value(scope) {
+	for _, entry := range selectedEntries(scope) {
 		if slices.ContainsFunc(executed, func(f checks.Finding) bool { return f.Target == entry.Name }) {
 			continue
 		}
 
 		switch {
-		case entry.runsOn(node):
+		case entry.RunsOn(node):
 			findings = append(findings, commandCheck.Unknown(basis, entry.Name,
 				"the collected data has no result for the custom check \"%s\"; collect the data again with the current configuration", entry.Name))
 		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
@@ -211,10 +261,6 @@ func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.F
 				"the components that this custom check applies to were not found on this node; to confirm the node's components, specify an inventory "+
 					"with -i"))
 		}
-	}
-
-	if len(findings)+len(executed) == 0 {
-		findings = append(findings, commandCheck.Skip(basis, "", "no custom checks are configured for this node"))
 	}
 	return findings
 }
@@ -230,9 +276,9 @@ func judgeUnknownNodeNames(scope checks.Scope) []checks.Finding {
 	isUnknown := func(name string) bool { return !slices.Contains(known, strings.ToLower(name)) }
 
 	var findings []checks.Finding
-	for _, entry := range siteCommandsSetting.Value(scope) {
+	for _, entry := range selectedEntries(scope) {
 		if i := slices.IndexFunc(entry.Nodes, isUnknown); i >= 0 {
-			findings = append(findings, commandCheck.Unknown(checks.Unobserved(""), "nodes of "+entry.Name,
+			findings = append(findings, commandCheck.Unknown(checks.Unobserved(""), custom.NodesTargetPrefix+entry.Name,
 				"the custom check on line %d of the configuration refers to %s, which is not in the inventory%s",
 				entry.line, entry.Nodes[i], didYouMean(entry.Nodes[i], known)))
 		}

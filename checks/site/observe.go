@@ -1,21 +1,29 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
-// commandParams describes the command to run. Only the program name is recorded in the observation.
+// commandParams describes the command to run. The observation records none of its arguments.
 type commandParams struct {
 	Program string `json:"program"`
+	// Timeout is zero for the default.
+	Timeout platform.Duration `json:"timeout,omitzero"`
 	entry   Entry
+}
+
+func (p commandParams) timeLimit() time.Duration {
+	return cmp.Or(time.Duration(p.Timeout), defaultTimeout)
 }
 
 // commandData is the exit status and the output of a command.
@@ -33,14 +41,14 @@ type commandData struct {
 	Stderr string `json:"stderr,omitempty"`
 }
 
-// commandTargets returns a probe target for each configured command that applies to this node. It leaves the field
+// commandTargets returns a probe target for each selected command that applies to this node. It leaves the field
 // Target.Node empty on purpose. Only a limited number of probes may run against one node at a time, and hanging
 // commands must not use up that limit.
 func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandParams], error) {
 	var targets []checks.Target[commandParams]
-	for _, entry := range siteCommandsSetting.Value(scope) {
-		if entry.runsOn(scope.Node(scope.Self().Node)) {
-			params := commandParams{Program: entry.Command[0], entry: entry}
+	for _, entry := range selectedEntries(scope) {
+		if entry.RunsOn(scope.Node(scope.Self().Node)) {
+			params := commandParams{Program: entry.Command[0], Timeout: entry.Timeout, entry: entry}
 			targets = append(targets, checks.Target[commandParams]{Name: entry.Name, Ask: params})
 		}
 	}

@@ -7,15 +7,14 @@
 package site
 
 import (
-	"time"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/platform"
 )
 
 // Module holds the check that runs the administrator's own commands.
 var Module = &checks.Module{
-	Name:             "site",
+	Name:             custom.Subject,
 	Topic:            "a custom command",
 	UserNamesTargets: true,
 	Checks:           []*checks.Check{commandCheck},
@@ -30,37 +29,35 @@ var siteCommandsSetting = &checks.Setting[[]Entry]{
 	Key: "site",
 	Doc: "Custom checks to run. Each one is a Nagios plugin, or a script that uses the same exit statuses (0 pass, 1 warn, 2 fail, 3 " +
 		"unknown). Each entry needs a name, a command (a list, run without a shell), and the components (Ansible " +
-		"groups) or nodes to run on. The fields \"title\", \"reason\", \"remedy\" and \"user\" are optional. A command is not " +
-		"run if the configuration file, the program or their directories are group-writable or world-writable.",
+		"groups) or nodes to run on. The fields \"title\", \"reason\", \"remedy\", \"user\" and \"timeout\" (1m by default, " +
+		"at most 10m) are optional. A command is not run if the configuration file, the program or their directories are group-writable or world-writable.",
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Check:   validateUniqueNames,
 	Sample: `- name: relay
   command: [check_smtp, -H, relay.example.com]
   components: [mtaServers]
   user: nobody
+  timeout: 30s
   title: The relay answers
   reason: All outgoing mail goes through it.
   remedy: Call the network team.`,
 }
 
-// commandTimeout is long enough for a plugin to report its own timeout, which is usually 10 seconds.
-const commandTimeout = 60 * time.Second
-
 var commandProbe = &checks.Probe[commandParams, commandData]{
-	Kind:    "run",
-	Timeout: commandTimeout,
-	Targets: commandTargets,
-	Observe: observeCommandWithSudoTrust,
-	Certain: func(outcome commandData) bool { return outcome.Status == 0 },
+	Kind:      "run",
+	TimeoutOf: commandParams.timeLimit,
+	Targets:   commandTargets,
+	Observe:   observeCommandWithSudoTrust,
+	Certain:   func(outcome commandData) bool { return outcome.Status == 0 },
 }
 
 var commandCheck = &checks.Check{
-	ID:       "site.command",
+	ID:       custom.CheckID,
 	Title:    "All custom checks report OK",
 	Headline: checks.Headline{Problem: "a custom check does not pass", Repair: "the custom check passes again"},
 	Why: "This custom check tests something that your platform depends on, such as a mail relay or " +
 		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
-		"target. Running a command as another user requires root.",
+		"target. To run, skip or explain only one, name it as site.NAME. Running a command as another user requires root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
 	Remedy:  checks.Fixf("Run the command manually to see its full output. The command is defined in the \"site\" section of the configuration."),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},

@@ -8,6 +8,13 @@ groups:
         annotations:
           summary: "{{ $labels.check }} failed on {{ $labels.instance }}"
           description: "To see the problem and its fix, run: carbonio-check {{ $labels.check }}"
+      # All custom checks share the check site.command, whose alert stays the same when a second one fails.
+      - alert: CarbonioCustomCheckFailed
+        expr: carbonio_check_custom_status == 4
+        labels: {severity: critical}
+        annotations:
+          summary: "the custom check {{ $labels.name }} failed on {{ $labels.instance }}"
+          description: "To see the problem and its fix, run: carbonio-check site.{{ $labels.name }}"
       - alert: CarbonioCheckUnknown
         expr: carbonio_check_status == 3
         labels: {severity: warning}

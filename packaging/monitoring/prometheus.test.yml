@@ -36,6 +36,20 @@ tests:
       - {eval_time: 3m, alertname: CarbonioCheckWarning}
       - {eval_time: 3m, alertname: CarbonioCheckUnknown}
 
+  - name: one custom check fails while another is repaired
+    interval: 1m
+    input_series:
+      - {series: 'carbonio_check_custom_status{name="relay", instance="mta1"}', values: "0 4"}
+      - {series: 'carbonio_check_custom_status{name="archive", instance="mta1"}', values: "4 0"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CarbonioCustomCheckFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, name: relay, instance: mta1}
+            exp_annotations:
+              summary: the custom check relay failed on mta1
+              description: "To see the problem and its fix, run: carbonio-check site.relay"
+
   - name: it no longer runs
     interval: 1h
     input_series:

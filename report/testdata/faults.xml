@@ -8,42 +8,6 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 1]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 2]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 3]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 4]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 5]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 6]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 7]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 8]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 9]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[/etc/hosts:4]" time="0.012">
       <failure type="hosts.syntax" message="the name stands before the address: the system skips the line">the name stands before the address: the system skips the line
 seen from: svc1.example.com
@@ -174,6 +138,88 @@ fix: # keep one line for each node, and comment out the others: a name that has 
 source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
+    <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
+      <failure type="system.ports" message="port 25/tcp is held by master">port 25/tcp is held by master
+seen from: svc1.example.com
+seen: 0.0.0.0:25 held by master
+want: free before the installation
+fix: systemctl disable --now postfix nginx
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.ports[80/tcp]" time="0.012">
+      <failure type="system.ports" message="port 80/tcp is held by nginx">port 80/tcp is held by nginx
+seen from: svc1.example.com
+seen: 0.0.0.0:80 held by nginx
+want: free before the installation
+fix: systemctl disable --now postfix nginx
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.ports[443/tcp]" time="0.012">
+      <failure type="system.ports" message="port 443/tcp is held by nginx">port 443/tcp is held by nginx
+seen from: svc1.example.com
+seen: 0.0.0.0:443 held by nginx
+want: free before the installation
+fix: systemctl disable --now postfix nginx
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
+      <failure type="network.ping" message="svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1">svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1
+seen from: svc1.example.com
+address: 172.16.0.12
+path: 1  10.0.0.1  0.4 ms
+2  no answer
+seen: 0 of 3 answered
+want: 3 of 3
+fix: ip -br addr                # on svc2
+ping -c 3 10.0.0.1         # on svc2
+blocks: network.port, dns.forward and dns.reverse
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.mtu[svc3.example.com]" time="0.012">
+      <error type="network.mtu" message="not checked because the kernel does not let this user set DF">not checked because the kernel does not let this user set DF
+seen from: svc1.example.com
+</error>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 7]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 8]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 9]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.hosts" name="hosts.localhost[target 1]" time="0.012">
       <system-out>as it should be
 </system-out>
@@ -237,33 +283,6 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
     <testcase classname="carbonio.system" name="system.os[target 12]" time="0.012">
       <system-out>as it should be
 </system-out>
-    </testcase>
-    <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
-      <failure type="system.ports" message="port 25/tcp is held by master">port 25/tcp is held by master
-seen from: svc1.example.com
-seen: 0.0.0.0:25 held by master
-want: free before the installation
-fix: systemctl disable --now postfix nginx
-source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
-</failure>
-    </testcase>
-    <testcase classname="carbonio.system" name="system.ports[80/tcp]" time="0.012">
-      <failure type="system.ports" message="port 80/tcp is held by nginx">port 80/tcp is held by nginx
-seen from: svc1.example.com
-seen: 0.0.0.0:80 held by nginx
-want: free before the installation
-fix: systemctl disable --now postfix nginx
-source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
-</failure>
-    </testcase>
-    <testcase classname="carbonio.system" name="system.ports[443/tcp]" time="0.012">
-      <failure type="system.ports" message="port 443/tcp is held by nginx">port 443/tcp is held by nginx
-seen from: svc1.example.com
-seen: 0.0.0.0:443 held by nginx
-want: free before the installation
-fix: systemctl disable --now postfix nginx
-source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
-</failure>
     </testcase>
     <testcase classname="carbonio.system" name="system.rhel-repositories" time="0.012">
       <skipped type="system.rhel-repositories" message="not RHEL">not RHEL</skipped>
@@ -434,20 +453,6 @@ seen from: svc1.example.com
       <system-out>as it should be
 </system-out>
     </testcase>
-    <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
-      <failure type="network.ping" message="svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1">svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1
-seen from: svc1.example.com
-address: 172.16.0.12
-path: 1  10.0.0.1  0.4 ms
-2  no answer
-seen: 0 of 3 answered
-want: 3 of 3
-fix: ip -br addr                # on svc2
-ping -c 3 10.0.0.1         # on svc2
-blocks: network.port, dns.forward and dns.reverse
-source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
-</failure>
-    </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:389/tcp]" time="0.012">
       <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
 seen from: svc1.example.com
@@ -492,11 +497,6 @@ seen from: svc1.example.com
       <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
-    </testcase>
-    <testcase classname="carbonio.network" name="network.mtu[svc3.example.com]" time="0.012">
-      <error type="network.mtu" message="not checked because the kernel does not let this user set DF">not checked because the kernel does not let this user set DF
-seen from: svc1.example.com
-</error>
     </testcase>
     <testcase classname="carbonio.clock" name="clock.offset[target 1]" time="0.012">
       <system-out>as it should be

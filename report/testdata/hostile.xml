@@ -21,16 +21,16 @@ seen from: svc1.example.com
 source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
+    <testcase classname="carbonio.dns" name="dns.mx[forged]" time="0.012">
+      <error type="dns.mx" message="a status that there is none of">a status that there is none of
+seen from: svc1.example.com
+</error>
+    </testcase>
     <testcase classname="carbonio.dns" name="dns.mx[�example.com]" time="0.012">
       <system-out>warning: ends in a lone �
 seen from: svc1.example.com
 source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
-    </testcase>
-    <testcase classname="carbonio.dns" name="dns.mx[forged]" time="0.012">
-      <error type="dns.mx" message="a status that there is none of">a status that there is none of
-seen from: svc1.example.com
-</error>
     </testcase>
   </testsuite>
 </testsuites>

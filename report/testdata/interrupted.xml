@@ -8,26 +8,6 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc1.example.com]" time="0.012">
       <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
@@ -47,6 +27,26 @@ seen from: svc1.example.com
       <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
 </error>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
     </testcase>
   </testsuite>
 </testsuites>

@@ -8,26 +8,6 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
       <failure type="network.ping" message="svc2.example.com does not respond">svc2.example.com does not respond
 seen from: svc1.example.com
@@ -59,6 +39,26 @@ seen from: svc1.example.com
 fix: systemctl restart service-discover
 source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.brokers[svc2.example.com]" time="0.012">
       <skipped type="kafka.brokers" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com

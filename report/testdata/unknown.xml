@@ -8,26 +8,6 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
-      <system-out>as it should be
-</system-out>
-    </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc1.example.com]" time="0.012">
       <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
@@ -267,6 +247,26 @@ seen from: svc1.example.com
       <error type="system.ports" message="port 80/tcp may be taken: /proc/net/tcp6: permission denied">port 80/tcp may be taken: /proc/net/tcp6: permission denied
 seen from: svc1.example.com
 </error>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
     </testcase>
   </testsuite>
 </testsuites>

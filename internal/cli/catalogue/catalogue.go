@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/site"
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
@@ -33,14 +34,25 @@ func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.C
 	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.IsRequested(check.ID) })
 }
 
-// WriteExplanations writes the catalogue entries of the checks, separated by blank lines.
-func WriteExplanations(w io.Writer, explained []*checks.Check) {
-	for i, check := range explained {
-		if i > 0 {
-			fmt.Fprintln(w)
-		}
+// WriteExplanations writes the catalogue entries of the checks and then of the custom checks, separated by blank lines.
+func WriteExplanations(w io.Writer, explained []*checks.Check, entries []site.Entry) {
+	separator := ""
+	for _, check := range explained {
+		fmt.Fprint(w, separator)
 		writeExplanation(w, check)
+		separator = "\n"
 	}
+	for _, entry := range entries {
+		fmt.Fprint(w, separator)
+		writeCustomExplanation(w, entry)
+		separator = "\n"
+	}
+}
+
+func writeTitle(w io.Writer, id, title string) {
+	indent := strings.Repeat(" ", len(id)+2)
+	title = WrapText(title, terminal.DefaultWidth-len(indent))
+	fmt.Fprintf(w, "%s  %s\n", id, strings.ReplaceAll(title, "\n", "\n"+indent))
 }
 
 func writeExplanation(w io.Writer, check *checks.Check) {
@@ -53,9 +65,7 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 		}
 	}
 
-	titleIndent := strings.Repeat(" ", len(check.ID)+2)
-	title := WrapText(check.Title, terminal.DefaultWidth-len(titleIndent))
-	fmt.Fprintf(w, "%s  %s\n", check.ID, strings.ReplaceAll(title, "\n", "\n"+titleIndent))
+	writeTitle(w, check.ID, check.Title)
 	writeLabelledText(w, "why", WrapText(check.Why, explanationWidth))
 	writeLabelledText(w, "by hand", check.Manual)
 	writeLabelledText(w, "fix", formatRemedy(check.Remedy))

@@ -9,9 +9,6 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// siteSetting is the setting that lists the administrator's own commands.
-var siteSetting = site.Module.Settings[0]
-
 // A Portable is a configuration in the form in which the fleet command sends it to the nodes. It holds only the values
 // in effect, because the text of a file may have a password in a comment or in a value that a later file overrides.
 //
@@ -42,7 +39,7 @@ func (c Config) Portable() (Portable, error) {
 		portable.Settings[key] = encoded
 	}
 
-	for _, entry := range c.siteEntries() {
+	for _, entry := range CustomChecks(c.Settings) {
 		portable.Commands[entry.Name] = xslices.Map(entry.Command, func(word string) []byte { return []byte(word) })
 	}
 	return portable, nil
@@ -65,7 +62,7 @@ func (p Portable) Decode(suite checks.Suite) (Config, error) {
 		decoded.Settings[setting.Name()] = value
 	}
 
-	entries := decoded.siteEntries()
+	entries := CustomChecks(decoded.Settings)
 	for i, entry := range entries {
 		entries[i].Command = xslices.Map(p.Commands[entry.Name], func(word []byte) string { return string(word) })
 	}
@@ -73,9 +70,4 @@ func (p Portable) Decode(suite checks.Suite) (Config, error) {
 	site.TrustSudoCaller(decoded.Settings)
 
 	return decoded, nil
-}
-
-func (c Config) siteEntries() []site.Entry {
-	entries, _ := c.Settings[siteSetting.Name()].([]site.Entry)
-	return entries
 }

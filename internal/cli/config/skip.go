@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/control"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -112,7 +113,7 @@ func WithoutSkipped(suite checks.Suite, scope checks.Scope, selection runner.Sel
 		}
 
 		// The verdict of a run of other checks should not mention this one.
-		if slices.ContainsFunc(suite.Checks(), isSelected) {
+		if slices.ContainsFunc(suite.Checks(), isSelected) || custom.IsID(entry.Check) && selection.Has(entry.Check) {
 			names = append(names, entry.Check)
 		}
 	}

@@ -83,6 +83,9 @@ func Observe(
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
+	if err := loaded.ValidateCustomIDs(selection); err != nil {
+		return runner.MergedRun{}, err
+	}
 	selection = config.WithoutSkipped(env.Suite, loaded.Scope(), selection)
 
 	workDir, release, err := AcquireWorkDir()
@@ -136,6 +139,8 @@ func Observe(
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
+	// The nodes' own times lack Ansible's work, and come from clocks that may be wrong.
+	record.Run.Started, record.Run.Took = started.UTC(), time.Since(started)
 	record.Notes = slices.Concat(secretsNotes, record.Notes, playbookNotes, leftovers)
 
 	loaded.ApplyTo(&record.Scope)

@@ -46,8 +46,10 @@ func composeClassic(update Update) (Message, bool) {
 	for _, group := range groups {
 		lines = append(lines, group.describe(maxChecksInSummary))
 	}
-	repairs := xslices.Filter(items, func(item news.Item) bool { return item.Kind == news.Repaired || item.IsLate })
-	lines = append(lines, english.Truncate(xslices.Map(repairs, newsWriter{Update: update}.describeNews), maxChecksInSummary)...)
+
+	// The ID of a check says too little about these.
+	spelledOut := xslices.Filter(items, func(item news.Item) bool { return item.Kind == news.Repaired || item.IsLate || item.CustomCheck != "" })
+	lines = append(lines, english.Truncate(xslices.Map(spelledOut, newsWriter{Update: update}.describeNews), maxChecksInSummary)...)
 	summary := "- " + strings.Join(lines, "\n- ")
 
 	var details strings.Builder
@@ -160,6 +162,11 @@ func groupChanges(suite checks.Suite, result report.Report, changes []report.Cha
 			// The ID of a past problem comes from a file, so it may be any text.
 			if suite.Check(item.checkID) != nil && !slices.Contains(group.checkIDs, item.checkID) {
 				group.checkIDs = append(group.checkIDs, item.checkID)
+			}
+		}
+		for _, change := range ofKinds {
+			if change.News.IsRemoved && change.Check == "" {
+				group.checkIDs = append(group.checkIDs, describeNodes(change.News.Nodes))
 			}
 		}
 		if len(items) > 0 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/model/userservice"
@@ -193,6 +194,10 @@ func (w newsWriter) describeNews(item news.Item) string {
 		return describeRepair(w.Report, item)
 	case item.EndsHarm():
 		return cmp.Or(describeRecovery(w.Report, item), "the outage is over") + ", but " + problem
+	case item.IsRemoved && item.CustomCheck != "":
+		return custom.Label(item.CustomCheck) + " is no longer checked"
+	case item.IsRemoved:
+		return "the node is gone, and no longer checked"
 	case item.Kind == news.Unchecked:
 		return "no longer checked: " + problem
 	case item.Kind == news.KeepsFailing:

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/outages"
@@ -117,27 +118,27 @@ func (o *Observer) ObserveWithProgress(
 	return node
 }
 
-// InapplicableChecks returns the reason for each selected check that does not apply to this node at present.
-// On a system that cannot be probed, it returns no reasons.
-func InapplicableChecks(
-	ctx context.Context, env app.Env, opts Options, selection runner.Selection,
-) (map[*checks.Check]string, error) {
+// ListChecks returns the requested checks, and the reason for each that does not apply to this node at present.
+// On a system that cannot be probed, it returns neither reasons nor custom checks.
+func ListChecks(ctx context.Context, env app.Env, opts Options, selection runner.Selection) (catalogue.List, error) {
+	list := catalogue.List{Checks: catalogue.RequestedChecks(env.Suite, selection)}
 	if !machine.Supported {
-		return map[*checks.Check]string{}, nil
+		return list, nil
 	}
 	if err := opts.Validate(); err != nil {
-		return nil, err
+		return list, err
 	}
 
 	scope, host, err := BuildScope(ctx, env, opts, selection)
 	if err != nil {
-		return nil, err
+		return list, err
 	}
-	reasons, err := runner.PredictSkipReasons(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
+	list.SkipReasons, err = runner.PredictSkipReasons(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
 	if err != nil {
-		return nil, err
+		return list, err
 	}
 
-	maps.Copy(reasons, config.SkipReasonsByCheck(env.Suite, scope))
-	return reasons, nil
+	maps.Copy(list.SkipReasons, config.SkipReasonsByCheck(env.Suite, scope))
+	list.AddCustomChecks(scope, selection)
+	return list, nil
 }

@@ -52,6 +52,9 @@ func BuildScope(
 	if err != nil {
 		return checks.Scope{}, host, err
 	}
+	if err := loaded.ValidateCustomIDs(selection); err != nil {
+		return checks.Scope{}, host, err
+	}
 
 	host.Secret = loaded.RestrictSecrets(host.Secret)
 	if opts.FleetRequest != nil {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/invocation"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -25,6 +26,10 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	dropNeedForTestAccount(record, judgement.Services)
 
 	header := buildReportHeader(record, configPaths)
+	header.NodeSource = nameNodeSource(record.Scope.Topology, judgement.Findings)
+	if remote.IsRun(record.Scope) {
+		header.Targets = remote.ListTargets(record.Scope, header.Asked, opts.Invocation.Servers)
+	}
 	header.Notes = append(noteLookalikeGroups(record.Scope.Topology.Inventory, judgement.Findings), header.Notes...)
 	header.NotChecked = append(listAbsentClusters(record, judgement), preinstall.ListOmissions(record.Scope, judgement.Findings)...)
 	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)

@@ -49,6 +49,8 @@ type Options struct {
 	// EveryPass makes the report list each passing result. If EveryPass is false, a check with many passing results
 	// shows only their number.
 	EveryPass bool
+	// ApplicableOnly keeps the checks of another phase, role or system out of the JUnit format.
+	ApplicableOnly bool
 	// Verbose shows everything on the terminal, without summaries.
 	Verbose bool
 	// Brief shows only the ending on the terminal, with one line for every problem and warning.
@@ -112,6 +114,7 @@ func (o Options) reportOptions() report.Options {
 		Invocation:        invoked,
 		FailOnWarn:        o.FailOn == FailOnWarn,
 		ListsEveryPass:    o.EveryPass,
+		ApplicableOnly:    o.ApplicableOnly,
 		ShowsOnlyProblems: o.ChangesOnly,
 		WritesPlaybook:    o.HasFormat("playbook"),
 		HideErrorLines:    o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",

@@ -4,7 +4,10 @@
 // operating system to which the check does not apply. CONTRIBUTING.md has an example.
 package pernode
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
+)
 
 // A Result is the data that a probe collected on one node, with the context that a judge needs.
 // It is the basis of the node's findings. The node's name is in the field Vantage.
@@ -74,7 +77,7 @@ func reportUnjudgeable(
 			return []checks.Finding{check.Unknown(origin, origin.Vantage, "the operating system is unknown")}
 		}
 		if !restriction.AppliesTo(os) {
-			return []checks.Finding{check.Skip(origin, origin.Vantage, "%s", restriction.SkipReason)}
+			return []checks.Finding{NotApplicable(check.Skip(origin, origin.Vantage, "%s", restriction.SkipReason))}
 		}
 	}
 
@@ -82,4 +85,10 @@ func reportUnjudgeable(
 		return []checks.Finding{check.UnknownFromProbe(origin, origin.Vantage)}
 	}
 	return nil
+}
+
+// NotApplicable returns the skip with the trait [mark.NotApplicable].
+func NotApplicable(skip checks.Finding) checks.Finding {
+	skip.Marks.Add(mark.NotApplicable)
+	return skip
 }

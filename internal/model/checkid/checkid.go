@@ -34,6 +34,7 @@ const (
 	DNSMX               = "dns.mx"
 	DNSOutgoing         = "dns.outgoing"
 	DNSReverse          = "dns.reverse"
+	HostsSyntax         = "hosts.syntax"
 	InventoryGroups     = "inventory.groups"
 	LoadBalancerPorts   = "loadbalancer.ports"
 	MailAccepts         = "mail.accepts"

@@ -18,6 +18,8 @@ type Invocation struct {
 	Command string
 	// InventoryCommand is like Command, with [InventoryPath] as the only value of -i.
 	InventoryCommand string
+	// Servers is the value of --servers.
+	Servers string
 	// IsUnderSudo is set if the program runs as root, but the user's shell does not.
 	IsUnderSudo bool
 	// ScriptPath and PlaybookPath are the files that the run writes in these formats.

@@ -19,6 +19,8 @@ type Fault struct {
 type Trait string
 
 const (
+	// NotApplicable marks a skip whose check is for another phase, role or system. Nothing is left open by it.
+	NotApplicable Trait = "not applicable"
 	// EndsOtherUse marks a finding whose fix frees a machine for Carbonio, such as by stopping a web server. No other
 	// change is offered for a machine that has another use.
 	EndsOtherUse Trait = "ends another use"

@@ -19,6 +19,8 @@ type Item struct {
 	Since time.Time
 	// IsLate is set if the problem has ended, and the reader has never heard of it.
 	IsLate bool
+	// CustomCheck is the name of the custom check that the item is about, or "".
+	CustomCheck string
 	// StillDown lists what has not come back at the end of a cluster's outage.
 	StillDown []DownMember
 
@@ -43,7 +45,7 @@ const (
 	Lasts
 	Repaired
 	Gone      // it is no longer found, although no check has shown that it is repaired
-	Unchecked // it did harm, and its check no longer applies
+	Unchecked // it did harm and its check no longer applies, or it was removed; see [Facts.IsRemoved]
 	Waived
 )
 

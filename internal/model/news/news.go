@@ -46,6 +46,9 @@ type Facts struct {
 	// CostSpares names the clusters that the incident has left without a spare, if this is its head.
 	CostSpares []string `json:"cost_spares,omitempty"`
 
+	// IsRemoved is set if a custom check or a node is no longer checked, which no finding shows. The change for a node has
+	// no check.
+	IsRemoved bool `json:"-"`
 	// MayBeBehindBalancer holds the trait [mark.OfServedCertificate].
 	MayBeBehindBalancer bool `json:"-"`
 	// IsTooBusy is set if an overload has spoiled the result. The state keeps that, and SilentPorts, in its [Overload].
@@ -114,6 +117,9 @@ type Overload struct {
 	// SilentPorts are the ports of the programs that have answered no probe in the last run.
 	SilentPorts []string `json:"silent_ports,omitempty"`
 }
+
+// NodeLists holds the platform's nodes as the last complete run has found them, by their source, such as "/etc/hosts".
+type NodeLists map[string][]string
 
 // EarlierSilentPorts hands [Overload.SilentPorts] to the next run with --changes.
 var EarlierSilentPorts = checks.Input[[]string]{Name: "silent ports of the last run"}

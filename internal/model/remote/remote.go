@@ -71,7 +71,7 @@ func (c Cluster) Example() string {
 
 // ExampleFor returns a command that checks a subject from any machine, or "" if there is none.
 func ExampleFor(subject string) string {
-	if subject == "s3" {
+	if subject == BucketSubject {
 		return "carbonio-check s3 --endpoint https://s3.example.com --bucket mail"
 	}
 	for _, cluster := range Clusters {
