@@ -151,7 +151,8 @@ func (v *remindValue) Set(typed string) error {
 // addNotifyFlag adds --notify to a command that calls reporting.PublishAndNotify.
 func addNotifyFlag(cmd *cobra.Command, opts *reporting.Options) {
 	cmd.Flags().BoolVar(&opts.Notify, "notify", false,
-		"With --changes, also send the changes as the notify section of the configuration specifies")
+		"With --changes, also send the changes as the notify section of the configuration specifies. "+
+			"A new failure is first checked again, by default after a minute")
 	help.GroupFlags(cmd.Flags(), scheduledFlagGroup)
 }
 

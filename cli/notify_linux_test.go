@@ -200,6 +200,11 @@ func TestAlertsNameACustomCheck(t *testing.T) {
 		assert.Contains(t, inboxes[webhookInbox], "custom check relay does not pass", style)
 		assert.NotContains(t, inboxes[webhookInbox], "its own words", style)
 
+		n.write("site.yaml", "site: ["+backup+", "+strings.Replace(relay, "exit 2", "exit 3", 1)+"]")
+		_, inboxes = n.run(args, 3, annInbox, bobInbox, loginInbox, webhookInbox)
+		assert.Contains(t, inboxes[webhookInbox], "custom check relay has no result", style)
+		assert.NotContains(t, inboxes[webhookInbox], "still", style)
+
 		n.write("site.yaml", "site: ["+backup+"]")
 		_, inboxes = n.run(args, 0, annInbox, bobInbox, loginInbox, webhookInbox)
 		assert.Contains(t, inboxes[webhookInbox], "custom check relay is no longer checked", style)

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/recorded"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -60,6 +61,7 @@ func TestSlowHeadlinesHaveOnlyOurOwnWords(t *testing.T) {
 					assert.True(t, headline.IsValid(text), "%s %s: %q", module.Name, testCase.Name, text)
 					for i, word := range strings.Fields(text) {
 						isAllowed := isOurWord[word] || numberPattern.MatchString(word) || i == 0 && isUnitOrMountPoint(finding, word)
+						isAllowed = isAllowed || word == custom.NameIn(finding.Check.ID, finding.Target) // The administrator has chosen it.
 						assert.True(t, isAllowed, "%s %s: %q quotes %q", module.Name, testCase.Name, text, word)
 					}
 				}

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -57,7 +58,7 @@ func composeClassic(update Update) (Message, bool) {
 	_ = report.WriteChanges(&details, result, update.Since, update.Changes, page) // A Builder takes everything.
 
 	return Message{
-		subject: formatClassicSubject(describeNodes(checkedNodeNames(result)), strings.Join(parts, "; ")),
+		subject: formatClassicSubject(describeCheckedPlace(result), strings.Join(parts, "; ")),
 		summary: summary,
 		body:    joinParagraphs(summary, update.Note, details.String()),
 	}, true
@@ -65,6 +66,14 @@ func composeClassic(update Update) (Message, bool) {
 
 func formatClassicSubject(nodes, text string) string {
 	return "carbonio-check on " + nodes + ": " + text
+}
+
+// describeCheckedPlace returns what the run has examined.
+func describeCheckedPlace(result report.Report) string {
+	if _, hasBucket := result.Run.Targets[remote.BucketSubject]; hasBucket {
+		return "the object storage"
+	}
+	return describeNodes(checkedNodeNames(result))
 }
 
 // checkedNodeNames returns the nodes that ran probes, without a separate control node. For a remote run, it returns the
@@ -153,7 +162,7 @@ func (g changeGroup) describe(maxChecks int) string {
 func groupChanges(suite checks.Suite, result report.Report, changes []report.Change) []changeGroup {
 	var groups []changeGroup
 	for _, group := range groupsWorstFirst {
-		ofKinds := xslices.Filter(changes, func(change report.Change) bool { return slices.Contains(group.kinds, change.Kind) })
+		ofKinds := xslices.Filter(changes, func(change report.Change) bool { return slices.Contains(group.kinds, kindForLabel(change)) })
 		items := xslices.Filter(listChangedChecks(suite, result, ofKinds), func(item changedCheck) bool {
 			return group.status == "" || group.status == item.status
 		})
@@ -174,6 +183,14 @@ func groupChanges(suite checks.Suite, result report.Report, changes []report.Cha
 		}
 	}
 	return groups
+}
+
+// kindForLabel returns the kind of a change. A failure that has become unknown or a warning is new, because it is not "still" so.
+func kindForLabel(change report.Change) report.ChangeKind {
+	if change.Kind == report.ChangeModified && change.News.HasNewStatus {
+		return report.ChangeNew
+	}
+	return change.Kind
 }
 
 // A changedCheck is a check that a message names, with the status of its entry.

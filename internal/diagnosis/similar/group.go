@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -42,9 +43,17 @@ func Group(problems []Problem) [][]int {
 type class struct {
 	status   checks.Status
 	hasCause bool
+	// customCheck keeps custom checks apart, which have only their ID in common.
+	customCheck string
 }
 
-func (p Problem) class() class { return class{p.Status, p.Cause != checks.FindingRef{}} }
+func (p Problem) class() class {
+	c := class{status: p.Status, hasCause: p.Cause != checks.FindingRef{}, customCheck: custom.NameIn(p.Check, p.Target)}
+	if c.customCheck != "" && p.Status == checks.Unknown {
+		c.customCheck = p.Message // One reason, such as an unsafe configuration, may keep all of them from running.
+	}
+	return c
+}
 
 // A claim is a [Statement] with the problems that make it. The first of them stands for all.
 type claim struct {
@@ -127,6 +136,7 @@ func (c *claim) bonds(hasSharedReason bool) []bond {
 	case class.hasCause:
 		return append(bonds, bond{class: class, cause: c.Cause})
 	case hasSharedReason:
+		class.customCheck = ""
 		return append(bonds, bond{class: class, reason: c.Message, remedy: c.remedy})
 	}
 

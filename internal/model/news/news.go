@@ -49,6 +49,8 @@ type Facts struct {
 	// IsRemoved is set if a custom check or a node is no longer checked, which no finding shows. The change for a node has
 	// no check.
 	IsRemoved bool `json:"-"`
+	// HasNewStatus is set in a change if the reader last heard of the problem with another status.
+	HasNewStatus bool `json:"-"`
 	// MayBeBehindBalancer holds the trait [mark.OfServedCertificate].
 	MayBeBehindBalancer bool `json:"-"`
 	// IsTooBusy is set if an overload has spoiled the result. The state keeps that, and SilentPorts, in its [Overload].
