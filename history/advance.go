@@ -34,7 +34,13 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		OnlyOutages: rules.OnlyHarm,
 	}
 
-	c := comparison{run: current.Run, rules: rules, updates: r.matchProblemsWithReport(current), hasRun: map[string]bool{}}
+	c := comparison{
+		run:     current.Run,
+		nodes:   current.AllNodeNames(),
+		rules:   rules,
+		updates: r.matchProblemsWithReport(current),
+		hasRun:  map[string]bool{},
+	}
 	for _, result := range current.Findings {
 		c.hasRun[result.Check] = true
 	}
@@ -71,6 +77,7 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 // A comparison takes the stored problems through one more run.
 type comparison struct {
 	run     report.RunInfo
+	nodes   []string
 	rules   news.Rules
 	updates []*problemUpdate
 	// hasRun holds the IDs of the checks that have a result.

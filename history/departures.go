@@ -34,7 +34,7 @@ func followNodes(stored news.NodeLists, current report.Report) (news.NodeLists, 
 				Kind:   report.ChangeUnchecked,
 				Result: report.Result{Target: node, Status: checks.Skip},
 				Reason: node + " is gone from " + source,
-				News:   news.Facts{Nodes: []string{node}, IsRemoved: true},
+				News:   news.Facts{Nodes: []string{node}, IsDeparture: true},
 			})
 		}
 	}

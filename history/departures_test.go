@@ -76,3 +76,14 @@ func TestTheProblemOfANodeThatIsGoneIsNotRepaired(t *testing.T) {
 	assert.Equal(t, []report.ChangeKind{report.ChangeUnchecked, report.ChangeUnchecked}, kinds)
 	assert.Len(t, report.ListNews(without, changes), 1)
 }
+
+func TestTheProblemsThatAGoneNodeHasFoundEndUnchecked(t *testing.T) {
+	fleet := reportWithNodes("an inventory", "down")
+	fleet.Run.Vantages = append(fleet.Run.Vantages, checks.Vantage{Node: "down"})
+	fleet.Findings[1].Vantage = "down"
+
+	first, _ := Run{}.AdvanceBy(fleet, usualRules)
+	second, changes := first.AdvanceBy(reportWithNodes("an inventory"), usualRules)
+	assert.Equal(t, "down is no longer among the nodes", changes[1].Reason)
+	assert.False(t, second.Problems[0].isActive())
+}

@@ -3,6 +3,9 @@ package history
 // This file records what a run has found about a problem, and names that event for the table of transitions.
 
 import (
+	"slices"
+
+	"carbonio-check/checks"
 	"carbonio-check/internal/model/custom"
 	"carbonio-check/report"
 )
@@ -51,11 +54,21 @@ func (c comparison) nameMissingCheck(problem *Problem) event {
 		return eventOutOfSight
 	case isLeftOut && len(c.run.Skipped) > 0, problem.News.IsEvent:
 		return eventSkipped
-	case customName != "":
+	case customName != "" && c.hasObserved(problem.Vantage), c.hasLostNodeOf(problem):
 		problem.recordAbsence(c.run.Started)
 		return eventRemoved
 	}
 	return eventInapplicable
+}
+
+// hasObserved reports whether the node has run probes. The whole platform, which is "", always has.
+func (c comparison) hasObserved(node string) bool {
+	return node == "" || slices.ContainsFunc(c.run.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == node })
+}
+
+// hasLostNodeOf reports whether a complete list of nodes lacks the problem's. One that is partial may have it again next time.
+func (c comparison) hasLostNodeOf(problem *Problem) bool {
+	return c.run.NodeSource != "" && len(problem.News.LostNodes(problem.Vantage, c.nodes)) > 0
 }
 
 // recordFinding returns the event of a problem that the run lists.

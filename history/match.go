@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -34,7 +35,7 @@ func (u *problemUpdate) toChange() report.Change {
 	change.Kind, change.Since = u.tell, u.problem.Since
 	if u.current == nil {
 		change.IsLate = u.stored.Course.IsUntold
-		change.News.IsRemoved = u.event == eventRemoved
+		change.News.IsRemoved = u.event == eventRemoved && u.problem.Check == custom.CheckID
 		return change
 	}
 

@@ -28,7 +28,7 @@ const (
 	eventGone         event = "gone"         // its target has disappeared
 	eventExpired      event = "expired"      // it only said what had happened, such as a crash
 	eventInapplicable event = "inapplicable" // its check no longer applies
-	eventRemoved      event = "removed"      // its custom check is no longer configured for the node
+	eventRemoved      event = "removed"      // its custom check or its node was removed
 	eventSkipped      event = "skipped"      // the user has excluded its check, perhaps for good
 	eventUndecided    event = "undecided"    // its check is unknown, or is blocked by another failure
 	eventOutOfSight   event = "out of sight" // a run of some checks says nothing about it
@@ -106,8 +106,8 @@ var transitions = []transition{
 	// It ends.
 	{slices.Concat(told, settled).and(stateUntold), events{eventFixed}, stateAbsent, report.ChangeFixed},
 	{slices.Concat(told, settled).and(stateUntold), events{eventGone}, stateAbsent, report.ChangeGone},
+	{states{stateUntold, stateUnchecked, stateEndTold}, events{eventRemoved}, stateAbsent, noChange},
 	{slices.Concat(told, flapping, settled), events{eventRemoved}, stateAbsent, report.ChangeUnchecked},
-	{states{stateUntold}, events{eventRemoved}, stateAbsent, noChange},
 	{states{stateUntold}, events{eventExpired}, stateAbsent, report.ChangeGone},
 	{slices.Concat(told, settled).and(stateEndTold), anyEnd, stateAbsent, noChange},
 }

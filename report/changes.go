@@ -220,7 +220,7 @@ func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Sta
 			p.WriteParagraph(indent, 4, plainSpan(change.Reason))
 			indent = 4
 		}
-		sameReason := xslices.Filter(changes, func(other Change) bool { return other.Reason == change.Reason && !other.isDeparture() })
+		sameReason := xslices.Filter(changes, func(other Change) bool { return other.Reason == change.Reason && !other.News.IsDeparture })
 		p.drawPastProblemLines(indent, symbolStatus, sameReason)
 	}
 }

@@ -119,9 +119,6 @@ func nameEntryAfter(head *Result) string {
 	return strings.TrimSpace(head.ref().String() + " " + head.Vantage)
 }
 
-// isDeparture reports whether the change is that of a node which is no longer checked, and not that of a problem.
-func (c Change) isDeparture() bool { return c.News.IsRemoved && c.Check == "" }
-
 // WasHead reports whether the problem is known to have headed its entry in the earlier run.
 func (c Change) WasHead() bool { return c.earlierEntry == nameEntryAfter(&c.Result) }
 
@@ -334,13 +331,13 @@ func (x checkSummaryIndex) explainFailedAttempts(problem Known) (kind ChangeKind
 // It returns noChange if that is not known. The reason is set only for ChangeUnchecked.
 func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind, reason string) {
 	run := x.report.Run
-	if problem.Vantage != "" && !slices.Contains(x.report.VantageNames(), problem.Vantage) {
-		return x.explainUnobservedNode(problem.Vantage)
-	}
 
 	// The passes of other nodes, or of other custom checks, say nothing about one that has dropped out.
-	if nodes := problem.News.Nodes; len(x.report.Platform.Nodes) > 0 && len(nodes) > 0 && !slices.ContainsFunc(nodes, x.isNode) {
-		return ChangeUnchecked, listWithAnd(nodes, maxNamesInList) + english.ByCount(len(nodes), " is", " are") + " no longer among the nodes"
+	if lost := problem.News.LostNodes(problem.Vantage, x.nodeNames); len(lost) > 0 && len(x.report.Platform.Nodes) > 0 {
+		return ChangeUnchecked, listWithAnd(lost, maxNamesInList) + english.ByCount(len(lost), " is", " are") + " no longer among the nodes"
+	}
+	if problem.Vantage != "" && !slices.Contains(x.report.VantageNames(), problem.Vantage) {
+		return x.explainUnobservedNode(problem.Vantage)
 	}
 	if name := problem.customName(); name != "" && !x.hasRunCustomCheck(name, problem.Vantage) {
 		return ChangeUnchecked, "the custom check " + name + " did not run"
@@ -360,7 +357,7 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	missingInputs := xslices.Filter(problem.Given, func(input string) bool {
 		return !slices.Contains(run.optionalInputNames(), input)
 	})
-	isAboutKnownNode := x.isNode(problem.nodeName())
+	isAboutKnownNode := slices.Contains(x.nodeNames, problem.nodeName())
 
 	switch {
 	case !wasRun && len(run.Asked)+len(run.Skipped) > 0:
@@ -385,8 +382,6 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	return ChangeGone, ""
 }
 
-func (x checkSummaryIndex) isNode(name string) bool { return slices.Contains(x.nodeNames, name) }
-
 // hasRunCustomCheck reports whether the custom check may have a result from the node, or from any node if that is "".
 func (x checkSummaryIndex) hasRunCustomCheck(name, node string) bool {
 	return x.byCheck[custom.CheckID].hasCountedPasses || x.hasCustomResult[checkAndNodeKey{name, node}]
@@ -394,11 +389,6 @@ func (x checkSummaryIndex) hasRunCustomCheck(name, node string) bool {
 
 // explainUnobservedNode returns what has become of the earlier problems of a node that ran no probes this time.
 func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, reason string) {
-	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !x.isNode(node)
-	if hasLeftPlatform {
-		return ChangeGone, ""
-	}
-
 	// If the report has a problem about the node itself, that problem already explains why the node ran no probes. The
 	// node's earlier problems then count as unchanged.
 	isProblemOfNode := func(result Result) bool { return result.Target == node && result.IsProblem() }

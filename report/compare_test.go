@@ -88,7 +88,7 @@ func TestCompare(t *testing.T) {
 		"a host was removed": {
 			before: findingList(withVantage("old", ping), pass("network.ping", "svc2.example.com")),
 			after:  findingList(pass("network.ping", "svc2.example.com")),
-			want:   "gone",
+			want:   "no longer checked: old.example.com is no longer among the nodes",
 		},
 		"a node that was not observed": {
 			before: findingList(withVantage("svc2", ping)),

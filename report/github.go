@@ -29,14 +29,14 @@ func WriteGitHub(w io.Writer, report Report) error {
 	describer := newDescriber(report)
 	describer.entryNumbers = nil
 
-	var errors, warnings []annotation
+	var failures, warnings []annotation
 	for _, outage := range describer.describeWaivedOutages(report.overview().waivedOutages) {
 		warnings = append(warnings, annotation{programTitle, outage})
 	}
 	for _, section := range report.overview().sections {
 		for _, entry := range section.entries {
 			if section.status == checks.Fail {
-				errors = append(errors, describer.annotate(entry))
+				failures = append(failures, describer.annotate(entry))
 			} else {
 				warnings = append(warnings, describer.annotate(entry))
 			}
@@ -49,7 +49,7 @@ func WriteGitHub(w io.Writer, report Report) error {
 	}
 	notice := annotation{programTitle, verdict}
 
-	_, err := io.WriteString(w, formatAnnotations("error", errors)+formatAnnotations("warning", warnings)+notice.command("notice"))
+	_, err := io.WriteString(w, formatAnnotations("error", failures)+formatAnnotations("warning", warnings)+notice.command("notice"))
 	return err
 }
 

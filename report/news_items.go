@@ -42,7 +42,7 @@ func listIncidentNews(report Report, changes []Change) []news.Item {
 	past := map[string][]Change{}
 	for _, change := range changes {
 		switch kind := newsKinds[change.Kind]; {
-		case kind == news.Unchecked && change.News.Harm == news.Harmless && !change.News.IsRemoved:
+		case kind == news.Unchecked && change.News.Harm == news.Harmless && !change.News.IsRemoved && !change.News.IsDeparture:
 			// A check that no longer applies is news only to a reader who waits for the end of an outage.
 		case kind.IsOpen():
 			open[change.Key()] = change
@@ -206,7 +206,7 @@ func describePastEntry(changes []Change, passMessage string) string {
 	if lead.Kind == ChangeWaived {
 		return withCheckTag(lead.Message, lead.Check) + "\n" + lead.Waived.String()
 	}
-	if lead.isDeparture() {
+	if lead.News.IsDeparture {
 		return lead.Reason + ". If that is intended, nothing needs to be done."
 	}
 

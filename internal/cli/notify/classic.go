@@ -174,7 +174,7 @@ func groupChanges(suite checks.Suite, result report.Report, changes []report.Cha
 			}
 		}
 		for _, change := range ofKinds {
-			if change.News.IsRemoved && change.Check == "" {
+			if change.News.IsDeparture {
 				group.checkIDs = append(group.checkIDs, describeNodes(change.News.Nodes))
 			}
 		}

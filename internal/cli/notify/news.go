@@ -194,9 +194,9 @@ func (w newsWriter) describeNews(item news.Item) string {
 		return describeRepair(w.Report, item)
 	case item.EndsHarm():
 		return cmp.Or(describeRecovery(w.Report, item), "the outage is over") + ", but " + problem
-	case item.IsRemoved && item.CustomCheck != "":
-		return custom.Label(item.CustomCheck) + " is no longer checked"
 	case item.IsRemoved:
+		return custom.Label(item.CustomCheck) + " is no longer checked"
+	case item.IsDeparture:
 		return "the node is gone, and no longer checked"
 	case item.Kind == news.Unchecked:
 		return "no longer checked: " + problem

@@ -45,7 +45,7 @@ const (
 	Lasts
 	Repaired
 	Gone      // it is no longer found, although no check has shown that it is repaired
-	Unchecked // it did harm and its check no longer applies, or it was removed; see [Facts.IsRemoved]
+	Unchecked // it did harm and its check no longer applies, or a custom check or a node was removed
 	Waived
 )
 

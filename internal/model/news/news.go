@@ -46,9 +46,10 @@ type Facts struct {
 	// CostSpares names the clusters that the incident has left without a spare, if this is its head.
 	CostSpares []string `json:"cost_spares,omitempty"`
 
-	// IsRemoved is set if a custom check or a node is no longer checked, which no finding shows. The change for a node has
-	// no check.
+	// IsRemoved is set in the change that ends a problem of a custom check which no longer runs.
 	IsRemoved bool `json:"-"`
+	// IsDeparture is set in the change that says that a node is gone. That change has no check.
+	IsDeparture bool `json:"-"`
 	// HasNewStatus is set in a change if the reader last heard of the problem with another status.
 	HasNewStatus bool `json:"-"`
 	// MayBeBehindBalancer holds the trait [mark.OfServedCertificate].
@@ -61,6 +62,20 @@ type Facts struct {
 
 // AreKnown reports whether the facts come from a release that records them.
 func (f Facts) AreKnown() bool { return f.Headline != mark.Headline{} }
+
+// LostNodes returns the nodes without which the problem cannot be found any more, if the known nodes lack them. These are
+// the node that has found it, or else all those that have the fault.
+func (f Facts) LostNodes(vantage string, known []string) []string {
+	isKnown := func(node string) bool { return slices.Contains(known, node) }
+
+	switch {
+	case vantage != "" && !isKnown(vantage):
+		return []string{vantage}
+	case slices.ContainsFunc(f.Nodes, isKnown):
+		return nil
+	}
+	return f.Nodes
+}
 
 // HarmsUsers reports whether one of the four services fails for some or all of its users.
 func (f Facts) HarmsUsers() bool { return len(f.Services) > 0 }
