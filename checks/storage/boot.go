@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/x/xslices"
@@ -49,7 +51,7 @@ func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
 	sys, _ := findMount(mounts, "/sys")
 	ignoresDevices := systemd.IsInContainer(host) && sys.Point == "/sys" && slices.Contains(sys.Options, "ro")
 
-	entries := parseFstab(content, func(point string) string { return resolveLinks(host, point) })
+	entries := parseFstab(content, func(point string) string { return symlinks.Resolve(host, point) })
 	config.fstab = xslices.Filter(entries, func(e mountEntry) bool { return !ignoresDevices || !e.namesDevice() })
 
 	// Record the paths that the boot needs for the lines in fstab. Before systemd mounts a directory, it also mounts

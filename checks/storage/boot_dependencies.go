@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -28,7 +30,7 @@ var standardBootTargets = []string{
 func (x unitFileIndex) resolveBootDependencies() bootDependencies {
 	defaultTarget := "graphical.target"
 	if file, _, _ := x.findUnitFile("default.target", allUnitDirs); file != "" {
-		defaultTarget = path.Base(resolveLinks(x.host, file))
+		defaultTarget = path.Base(symlinks.Resolve(x.host, file))
 	}
 
 	started := bootDependencies{units: map[string]bool{}}

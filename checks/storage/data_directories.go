@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
@@ -117,7 +119,7 @@ func findStoresByDevice(
 // It returns none if the directories do not exist.
 func (l dataLocation) findMounts(host checks.Host, mounts []activeMount) (holders, below []activeMount) {
 	for _, home := range slices.Concat(l.homes, l.readConfiguredHomes(host)) {
-		home = resolveLinks(host, home)
+		home = symlinks.Resolve(host, home)
 		if isAbsent(host, home) {
 			continue
 		}
@@ -132,7 +134,7 @@ func (l dataLocation) findMounts(host checks.Host, mounts []activeMount) (holder
 		}
 
 		for _, dir := range dirs {
-			dir = resolveLinks(host, dir)
+			dir = symlinks.Resolve(host, dir)
 			holder, _ := findMount(mounts, dir)
 			holders = append(holders, holder)
 			below = append(below, mountsWithin(mounts, dir)...)

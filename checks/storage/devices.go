@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 )
 
@@ -22,7 +24,7 @@ func (c bootConfig) identifyDevices(entry mountEntry, current activeMount) (atBo
 		return "", c.mountedDeviceName(current), true
 
 	case entry.isBind():
-		source = resolveLinks(c.host, source)
+		source = symlinks.Resolve(c.host, source)
 		parent, _ := findMount(c.mounts, source)
 		dirInFilesystem := path.Join(parent.Root, strings.TrimPrefix(source, parent.Point))
 		return parent.Device + " " + dirInFilesystem, current.Device + " " + current.Root, false
@@ -67,7 +69,7 @@ func (c bootConfig) mountedDeviceName(mount activeMount) string {
 // canonicalDeviceName returns the same name for all aliases of a device.
 // A btrfs file system that spans several devices is named after its first device.
 func (c bootConfig) canonicalDeviceName(name string) string {
-	if resolved := resolveLinks(c.host, name); resolved != name {
+	if resolved := symlinks.Resolve(c.host, name); resolved != name {
 		name = resolved
 	} else {
 		name = lvmMapperPath(name)
@@ -101,12 +103,12 @@ func lvmMapperPath(device string) string {
 // It compares link targets: both /dev/mapper/vg-opt and /dev/disk/by-uuid/UUID lead to /dev/dm-0.
 func findDeviceUUID(host checks.Host, device string) string {
 	const byUUIDDir = "/dev/disk/by-uuid"
-	kernelName := path.Base(resolveLinks(host, device))
+	kernelName := path.Base(symlinks.Resolve(host, device))
 
 	// The error is ignored, because /dev/disk/by-uuid does not exist on a machine without udev.
 	links, _ := fs.ReadDir(host.Files, byUUIDDir[1:])
 	for _, link := range links {
-		if path.Base(resolveLinks(host, path.Join(byUUIDDir, link.Name()))) == kernelName {
+		if path.Base(symlinks.Resolve(host, path.Join(byUUIDDir, link.Name()))) == kernelName {
 			return link.Name()
 		}
 	}

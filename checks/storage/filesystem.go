@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
@@ -109,7 +111,7 @@ func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[fi
 	}
 
 	for _, dir := range monitoredDirectories(node) {
-		if mount, ok := findMount(mounts, resolveLinks(host, dir)); ok {
+		if mount, ok := findMount(mounts, symlinks.Resolve(host, dir)); ok {
 			addTarget(mount)
 		}
 	}

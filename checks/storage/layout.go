@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/platform/text"
@@ -121,10 +123,10 @@ func observeLayout(ctx context.Context, host checks.Host) (mountLayoutData, erro
 	}
 
 	// findMount cannot fail here, because readMounts guarantees a mount of "/", which holds every path.
-	layout := mountLayoutData{OptPath: resolveLinks(host, optDir), InContainer: systemd.IsInContainer(host)}
+	layout := mountLayoutData{OptPath: symlinks.Resolve(host, optDir), InContainer: systemd.IsInContainer(host)}
 	layout.RootMount, _ = findMount(mounts, "/")
 	layout.OptMount, _ = findMount(mounts, layout.OptPath)
-	layout.ZextrasMount, _ = findMount(mounts, resolveLinks(host, path.Join(layout.OptPath, path.Base(zextrasDir))))
+	layout.ZextrasMount, _ = findMount(mounts, symlinks.Resolve(host, path.Join(layout.OptPath, path.Base(zextrasDir))))
 
 	config := readBootConfig(host, mounts)
 	layout.OptBoot = config.predictMount(layout.OptMount, optDir)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/mark"
@@ -17,7 +19,7 @@ type tmpMountData struct {
 
 func observeTmpMount(_ context.Context, host checks.Host) (tmpMountData, error) {
 	mounts, err := readMounts(host)
-	mount, _ := findMount(mounts, resolveLinks(host, tmpDir))
+	mount, _ := findMount(mounts, symlinks.Resolve(host, tmpDir))
 	return tmpMountData{Point: mount.Point, NoExec: slices.Contains(mount.Options, "noexec")}, err
 }
 

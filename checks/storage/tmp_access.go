@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/cite"
@@ -70,7 +72,7 @@ func observeTmpAccess(_ context.Context, host checks.Host) (tmpAccessData, error
 		return tmpAccessData{}, err
 	}
 
-	dir := resolveLinks(host, tmpDir)
+	dir := symlinks.Resolve(host, tmpDir)
 	mount, _ := findMount(mounts, dir)
 	data := tmpAccessData{Permissions: info.Mode().Perm(), IsReadOnly: slices.Contains(mount.Options, "ro")}
 

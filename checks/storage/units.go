@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/read/symlinks"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
@@ -149,7 +151,7 @@ func (x unitFileIndex) findUnitFile(unit string, dirs []string) (file, content s
 			}
 
 			file := path.Join("/", dir, name)
-			target := resolveLinks(x.host, file)
+			target := symlinks.Resolve(x.host, file)
 			if target == "/dev/null" {
 				return file, "", nil
 			}
@@ -187,7 +189,7 @@ func (x unitFileIndex) applyDropIns(unit string, settings unitSettings) (lastPat
 		lastPath = pathsByName[name]
 
 		// The error is ignored, because systemd does not use an unreadable drop-in either.
-		content, _ := x.host.ReadFile(resolveLinks(x.host, lastPath))
+		content, _ := x.host.ReadFile(symlinks.Resolve(x.host, lastPath))
 		settings.addFile(content)
 	}
 	return lastPath
