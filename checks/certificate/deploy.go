@@ -41,14 +41,15 @@ func (n nodeCertificates) deployRemedy() checks.Remedy {
 	return remedy
 }
 
-// servicePurposes are those for which zmcertmgr deploys. Postfix is last, because it needs a reload after LDAP's restart.
+// servicePurposes are those for which zmcertmgr deploys.
 var servicePurposes = []certPurpose{purposeProxy, purposeLDAP, purposeMailbox, purposeMTA}
 
 // loadCommands returns the commands that make the services load their certificates, if they run on the node.
 func (n nodeCertificates) loadCommands(services []certPurpose) []shell.Command {
 	var commands []shell.Command
-	for _, service := range services {
-		if program := programsByPurpose[service]; program.BelongsOn(n.scope.Node(n.name)) && !n.isStopped(program) {
+	readers := xslices.Map(services, func(service certPurpose) *programs.Program { return programsByPurpose[service] })
+	for _, program := range apply.InLoadOrder(readers) {
+		if program.BelongsOn(n.scope.Node(n.name)) && !n.isStopped(program) {
 			commands = append(commands, program.ReloadCommand(n.scope.Vantage(n.name).OS))
 		}
 	}

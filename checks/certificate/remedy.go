@@ -48,18 +48,19 @@ func (n nodeCertificates) reloadRemedy(node string) checks.Remedy {
 	system := n.scope.Vantage(node).OS
 
 	var steps chainedRemedy
-	if hasPortOf(ports, purposeProxy) {
-		steps.add("Reload nginx so that it reads its certificates again.", programs.Nginx.Reload)
-	}
-	if hasPortOf(ports, purposeMTA) {
-		steps.add("Reload Postfix so that it reads its certificate again.", programs.Postfix.Reload)
-	}
-
 	if hasPortOf(ports, purposeLDAP) {
 		steps.add("Restart LDAP, which interrupts the logins through this server.", programs.LDAP.Command(system, programs.Restart))
 	}
 	if slices.ContainsFunc(ports, n.sharesOldCertificateWithMailbox) {
 		steps.add("Restart the mailbox, which disconnects its users.", programs.Mailbox.Command(system, programs.Restart))
+	}
+
+	// The order is that of [apply.InLoadOrder].
+	if hasPortOf(ports, purposeMTA) {
+		steps.add("Reload Postfix so that it reads its certificate again.", programs.Postfix.Reload)
+	}
+	if hasPortOf(ports, purposeProxy) {
+		steps.add("Reload nginx so that it reads its certificates again.", programs.Nginx.Reload)
 	}
 
 	if hasPortOf(ports, purposeLDAP) {

@@ -41,7 +41,7 @@ func (n Node) Load(settings ...Setting) checks.Remedy {
 type Plan struct {
 	node     Node
 	settings []Setting
-	// readers ends with Postfix, whose reload also makes it try the restarted filters again at once.
+	// readers is in the order of [InLoadOrder].
 	readers readers
 }
 
@@ -50,10 +50,17 @@ func (n Node) Plan(settings ...Setting) Plan {
 	all := xslices.Filter(programs.All, func(program *programs.Program) bool {
 		return slices.ContainsFunc(settings, func(setting Setting) bool { return slices.Contains(setting.readers, program) })
 	})
-	if i := slices.Index(all, programs.Postfix); i >= 0 {
-		all = append(slices.Delete(all, i, i+1), programs.Postfix)
-	}
-	return Plan{n, settings, all}
+	return Plan{n, settings, InLoadOrder(all)}
+}
+
+// InLoadOrder returns the programs in the order in which one chain makes them load their files. Postfix follows the others,
+// because its reload makes it try the restarted filters and LDAP again at once. nginx is last, because its reload fails on
+// any error in its files, even an old one, and that ends the chain.
+func InLoadOrder(readers []*programs.Program) []*programs.Program {
+	last := []*programs.Program{programs.Postfix, programs.Nginx}
+	return slices.SortedStableFunc(slices.Values(readers), func(a, b *programs.Program) int {
+		return slices.Index(last, a) - slices.Index(last, b)
+	})
 }
 
 // LimitedTo returns the plan without the readers that none of the components brings.

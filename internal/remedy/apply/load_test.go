@@ -41,10 +41,14 @@ func TestAnyTwoSettingsReachEachReaderOnce(t *testing.T) {
 				assert.LessOrEqual(t, strings.Count(script, "configrewrite"), 1, script)
 
 				_, afterPostfix, _ := strings.Cut(script, programs.Postfix.Reload.String())
+				_, afterNginx, _ := strings.Cut(script, programs.Nginx.Reload.String())
 				for _, reader := range first.readers {
 					reload := reader.ReloadCommand(system).String()
 					assert.Equal(t, 1, strings.Count(script, reload), script)
-					assert.NotContains(t, afterPostfix, reload)
+					assert.NotContains(t, afterNginx, reload)
+					if reader != programs.Nginx {
+						assert.NotContains(t, afterPostfix, reload)
+					}
 				}
 			}
 		}
