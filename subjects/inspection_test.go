@@ -25,7 +25,7 @@ var (
 		`ip|iptables (-t nat )?-S|nft list|ufw status|kafka-\S+ .*--(describe|list)|mdadm --detail`,
 		`patronictl .* (list|history|show-config)|psql .*-c '(SHOW|SELECT|TABLE|\\\w+)|psql .*-l|postmap -q|postqueue -[jp]`,
 		`resolvectl (query|status)|sshd -T|sysctl -n|systemctl (status|show|list-|--failed)`,
-		`zmcertmgr viewdeployedcrt|zmldapmmrtool -q`,
+		`zmcertmgr viewdeployedcrt|zmcontrol status|zmldapmmrtool -q`,
 	}, "|") + `)\b`)
 
 	// changingArgument matches what makes one of those commands change something after all.

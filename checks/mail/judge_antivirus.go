@@ -39,6 +39,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 	case clamd.State != peer.Open:
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s, so mail may be delivered unscanned", clamd.Contact).
 			Want("PONG").
+			CausedBy(programs.ClamAV.Ref(mta)).
 			WithRemedy(programs.ClamAV.RestartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
 		finding = headline.Mark(finding, "the virus scanner does not work", "the virus scanner works again")
 		finding.Units = []string{programs.ClamAV.Unit}

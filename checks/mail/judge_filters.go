@@ -108,6 +108,10 @@ func judgeFilter(basis checks.Basis, scope checks.Scope, node string, filter mai
 		return finding.WithRemedy(otherFilterRemedy(apply.On(scope, node), filter))
 	}
 
+	if daemon == programs.OpenDKIM {
+		finding.Marks.Add(mark.NeedsAmavisRestart) // Postfix connects to a milter only once in a session.
+	}
+
 	remedy := daemon.RestartRemedy(scope.Vantage(node).OS)
 	if filter.State == peer.Refused {
 		remedy = remedy.Then(checks.Fixf("If it still refuses connections, make it listen on %s. This shows the open ports.", filter.Address).

@@ -178,9 +178,10 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 		finding.Units = []string{server.Unit}
 	}
 	if server.component == platform.ComponentMailstore {
-		// A stopped mailbox service also explains a stopped MariaDB, because zmcontrol treats MariaDB as a part of that
-		// service.
-		finding = finding.CausedBy(programs.Mailbox.Ref(node), checks.DataDiskRef(checks.MariaDBData, node))
+		finding = finding.CausedBy(checks.DataDiskRef(checks.MariaDBData, node))
+		if data.Starting {
+			finding = finding.CausedBy(programs.Mailbox.Ref(node)) // Their starts are one entry.
+		}
 		if finding.Status == checks.Fail {
 			readLog := checks.Fixf("Look for the cause in the MariaDB error log.").
 				InspectHere("tail -n 50 " + programs.MariaDBLog)

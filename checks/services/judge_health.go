@@ -12,6 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
@@ -150,12 +153,17 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	return finding
 }
 
-// databaseRefs returns the finding on MariaDB's unit, if the program needs it.
+// databaseRefs returns the findings on MariaDB, if the program needs it.
 func databaseRefs(program *programs.Program, node string) []checks.FindingRef {
 	if !program.DependsOn(programs.MariaDB) {
 		return nil
 	}
-	return []checks.FindingRef{programs.MariaDB.Ref(node)}
+	return []checks.FindingRef{programs.MariaDB.Ref(node), mariaDBSocketRef(node)}
+}
+
+// mariaDBSocketRef names the only failure of a MariaDB that hangs, or whose state is not known.
+func mariaDBSocketRef(node string) checks.FindingRef {
+	return fault.Ref(checkid.MailSockets, checks.ServiceTarget(programs.MariaDB.Name, node))
 }
 
 // mayDependOnRequest reports whether a status may be due to the request's headers or method, or is a redirect that
@@ -241,6 +249,9 @@ func (nodes servicesByNode) dependencyFailureCauses(client string, dependencies 
 		unit, ok := unitsByDependencyName[dependency]
 		if !ok {
 			unit = programs.ByConsulService(dependency).Unit
+		}
+		if unit == programs.MariaDB.Unit {
+			causes = append(causes, mariaDBSocketRef(client))
 		}
 		for _, node := range slices.Sorted(maps.Keys(nodes)) {
 			if indexOfUnit(nodes[node].services, unit) >= 0 {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"carbonio-check/checks/fix"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
@@ -148,6 +150,10 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			CausedBy(fault.Stopped.OnPort(result.Vantage, protocol.Port).Ref())
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			InspectHere("systemctl --failed")
+		if programs.ByUnit(unit).IsRunByZmcontrol(scope.Vantage(result.Vantage).OS) {
+			remedy = checks.Fixf("Look for a stopped service, or a program that is listening on a different address.").
+				InspectHere("%s", fix.AsZextras("zmcontrol status"))
+		}
 	case peer.WrongProtocol:
 		finding = portsCheck.Fail(result, target, "%s on %s does not speak %s on port %s",
 			strings.TrimSpace("the program "+program), result.Vantage, protocol.Name, strconv.Itoa(protocol.Port)).

@@ -4,6 +4,7 @@ package services
 // ports, their health checks in Consul and their clients; see [mark.InTransition].
 
 import (
+	"net/http"
 	"path"
 	"slices"
 	"time"
@@ -78,6 +79,7 @@ func (n *nodeServices) runStates() runstate.Node {
 		Units:      data.Units,
 		Histories:  map[string]runstate.History{},
 		IsRefusing: n.isRefusing,
+		IsUnready:  n.isUnready,
 	}
 
 	if !n.firstContact.IsZero() {
@@ -89,7 +91,7 @@ func (n *nodeServices) runStates() runstate.Node {
 	return states
 }
 
-// findFirstContacts returns, by node, when the first port or health endpoint was probed.
+// findFirstContacts returns, by node, when the processes, a port or a health endpoint were first probed.
 func findFirstContacts(observations checks.Observations) map[string]time.Time {
 	first := map[string]time.Time{}
 	add := func(node string, at time.Time) {
@@ -98,6 +100,9 @@ func findFirstContacts(observations checks.Observations) map[string]time.Time {
 		}
 	}
 
+	for result := range processesProbe.Results(observations) {
+		add(result.Vantage, result.At)
+	}
 	for result := range portProbe.Results(observations) {
 		add(result.Vantage, result.At)
 	}
@@ -132,6 +137,34 @@ func findRefusingUnits(observations checks.Observations) map[string]map[string]b
 	return refusing
 }
 
+// findUnreadyUnits returns, by node, the units that have not served one of their enabled ports or health endpoints.
+func findUnreadyUnits(observations checks.Observations) map[string]map[string]bool {
+	unready := map[string]map[string]bool{}
+	add := func(node, unit string) {
+		if unready[node] == nil {
+			unready[node] = map[string]bool{}
+		}
+		unready[node][unit] = true
+	}
+
+	disabled := map[string]disabledPorts{}
+	for result := range disabledPortsProbe.Results(observations) {
+		disabled[result.Vantage], _ = result.Data()
+	}
+
+	for result := range portProbe.Results(observations) {
+		if reply, _ := result.Data(); reply.State != peer.Open && disabled[result.Vantage][result.Target.Ask.Port] == "" {
+			add(result.Vantage, result.Target.Ask.owner())
+		}
+	}
+	for result := range healthProbe.Results(observations) {
+		if reply, _ := result.Data(); reply.State != peer.Open || reply.Status >= http.StatusInternalServerError {
+			add(result.Vantage, programs.ByConsulService(result.Target.Name).Unit)
+		}
+	}
+	return unready
+}
+
 // judgeTransition returns the unknown finding for a service that is starting, stopping or waiting to start.
 func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	advice := "; check again in a few minutes"
@@ -159,6 +192,9 @@ func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	}
 	if service.Program == programs.Mailbox {
 		finding = finding.CausedBy(programs.MariaDB.Ref(n.Node), address.LDAP(n.Node))
+	}
+	if service.isFromZmcontrol() {
+		finding = n.withZmcontrolGroup(finding, service.Program)
 	}
 
 	finding.Units = []string{service.Unit}

@@ -34,6 +34,9 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		finding := n.judgeDownService(service)
 		if indexOfUnit(downTogether, service.Unit) >= 0 && n.startsWithAll(service, downTogether) {
 			finding = finding.CausedBy(unitsCheck.Ref(n.Node))
+			if service.quotesOutput {
+				finding.ErrorLines = nil // The entry would show them, but one JVM does not stop all services.
+			}
 		} else if n.isOutage(service) {
 			finding = finding.AsWaivableOutage()
 		}
@@ -52,6 +55,10 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		if service.recoveredFor > 0 {
 			findings = append(findings, n.judgeRecoveredService(service))
 		}
+	}
+
+	if len(findings) == 0 && n.mayLackServices {
+		findings = append(findings, unitsCheck.UnknownFromProbe(n.enabled, n.Node).CausedBy(address.LDAP(n.Node)))
 	}
 
 	// Add a finding for the whole node if no service has a problem, or if a probe was incomplete. After an incomplete
@@ -132,7 +139,7 @@ func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []s
 		return nil
 	}
 	return xslices.Filter(down, func(service serviceStatus) bool {
-		return service.isEssential() || slices.Contains(programs.MailTargets, service.Unit)
+		return service.isEssential() || service.IsRunByZmcontrol(n.OS) || slices.Contains(programs.MailTargets, service.Unit)
 	})
 }
 
@@ -156,6 +163,9 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 			finding.Units = xslices.AppendMissing(finding.Units, service.Unit)
 		}
 		finding = finding.WithAliases(disabledTargetsRef(n.Node))
+	}
+	if slices.ContainsFunc(down, serviceStatus.isFromZmcontrol) {
+		finding = n.withAliasesForUnlisted(finding, programs.MailServices)
 	}
 	finding = withNodeWideHeadline(finding, running)
 
@@ -250,6 +260,9 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding.MayBeConsequence = len(finding.Needs) > 0
 	}
 
+	if service.isFromZmcontrol() {
+		finding = n.withZmcontrolGroup(finding, service.Program)
+	}
 	return n.addCauses(finding, service)
 }
 
@@ -311,9 +324,5 @@ func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceS
 		finding = finding.WithEvidence("ports", "%s", multiline.Join(holders))
 	}
 
-	// zmcontrol reports the mailbox and MariaDB as one service.
-	if service.Program == programs.Mailbox && service.isFromZmcontrol() {
-		return n.storedErrors.addTo(finding, programs.Mailbox.Unit, programs.MariaDB.Unit)
-	}
 	return n.storedErrors.addTo(finding, service.Unit)
 }

@@ -41,7 +41,7 @@ func (n *nodeServices) isSwitchedOff(unit string) bool {
 		return n.units.Proof().IsComplete() && !slices.Contains(data.MeshServices, programs.WithoutSidecar(service.Unit))
 	}
 
-	isEnabled := func(name string) bool { return slices.Contains(n.enabledServices, name) }
-	return len(n.enabledServices) > 0 && len(service.LDAPServices) > 0 &&
-		!slices.ContainsFunc(service.LDAPServices, isEnabled)
+	enabled, _ := n.enabled.Data()
+	isEnabled := func(name string) bool { return slices.Contains(enabled, name) }
+	return len(enabled) > 0 && len(service.LDAPServices) > 0 && !slices.ContainsFunc(service.LDAPServices, isEnabled)
 }

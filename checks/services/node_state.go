@@ -66,7 +66,7 @@ var problemsByReason = map[runstate.Reason]string{
 type serviceStatus struct {
 	*programs.Program
 	state serviceRunState
-	// unitFile is the name of the systemd unit with its suffix. It is empty if zmcontrol reported the state.
+	// unitFile is the name of the systemd unit with its suffix. It is empty if zmcontrol runs the service.
 	unitFile string
 	// problem completes the sentence "UNIT on NODE …" for a service that is down or in transition.
 	problem string
@@ -78,6 +78,10 @@ type serviceStatus struct {
 	justStarted bool
 	// errorLines are the errors with which the service has ended, or the error that it repeats while it starts.
 	errorLines errorlines.Lines
+	// quotesOutput is set if the errorLines are only the end of a JVM's output, which shows no failure by itself.
+	quotesOutput bool
+	// busyPorts are those that a service under zmcontrol has reported to be in use.
+	busyPorts []int
 	// crashLines are the errorLines of a service that systemd has just restarted.
 	crashLines errorlines.Lines
 	// reportedState is the state in the words of systemd or zmcontrol.
@@ -88,7 +92,7 @@ type serviceStatus struct {
 	onlyWarns bool
 }
 
-// isFromZmcontrol reports whether zmcontrol reported the state. The service may then have no systemd unit.
+// isFromZmcontrol reports whether the state is that of a program without a systemd unit.
 func (s serviceStatus) isFromZmcontrol() bool { return s.unitFile == "" }
 
 // isEssential reports whether this is a mail service whose loss users notice at once.
@@ -111,16 +115,19 @@ func indexOfUnit(services []serviceStatus, unit string) int {
 	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.Unit == unit })
 }
 
-type zmcontrolResult = checks.LocalResult[[]zmcontrolService]
-
 // nodeServices holds the services of one node, merged from systemd and zmcontrol.
 type nodeServices struct {
 	checks.Vantage
+	// roles is the node with its components.
+	roles platform.Node
 	units checks.LocalResult[unitsData]
-	// zmcontrol is the result of "zmcontrol status". It is nil on a node where systemd starts every service.
+	// processes and zmcontrol are nil unless the state of a mail service rests on them.
+	processes *processesResult
 	zmcontrol *zmcontrolResult
-	// enabledServices holds the values of zimbraServiceEnabled. It is empty if LDAP was not read.
-	enabledServices []string
+	// enabled holds the values of zimbraServiceEnabled.
+	enabled checks.LocalResult[[]string]
+	// mayLackServices is set if a program has no process, and only LDAP could tell whether it must run.
+	mayLackServices bool
 	removedRoles    []programs.Role
 	services        []serviceStatus
 	// irreplaceableUnits are the units for which no other node can take over.
@@ -135,7 +142,9 @@ type nodeServices struct {
 	storedErrors        errorsByUnit
 	// isRefusing holds the units that do not listen yet, or no longer.
 	isRefusing map[string]bool
-	// firstContact is when the first of the node's ports was probed. It is zero if none was.
+	// isUnready holds the units that have not served one of their ports.
+	isUnready map[string]bool
+	// firstContact is when the first of the node's ports or its processes were probed. It is zero if none was.
 	firstContact time.Time
 }
 
@@ -149,7 +158,16 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 		zmcontrolByNode[result.Vantage] = &result
 	}
 
-	enabledByNode := findEnabledServices(observations)
+	processesByNode := map[string]*processesResult{}
+	for result := range processesProbe.Results(observations) {
+		processesByNode[result.Vantage] = &result
+	}
+
+	enabledByNode := map[string]checks.LocalResult[[]string]{}
+	for result := range enabledServicesProbe.Results(observations) {
+		enabledByNode[result.Vantage] = result
+	}
+
 	removedByNode := findRemovedRoles(scope, observations)
 
 	failuresByNode := map[string]failuresByUnit{}
@@ -165,16 +183,19 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 	occupiedPorts := findOccupiedPorts(scope, observations)
 	firstContacts := findFirstContacts(observations)
 	refusingByNode := findRefusingUnits(observations)
+	unreadyByNode := findUnreadyUnits(observations)
 
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
 		node := &nodeServices{
-			Vantage:         scope.Vantage(result.Vantage),
-			units:           result,
-			zmcontrol:       zmcontrolByNode[result.Vantage],
-			enabledServices: enabledByNode[result.Vantage],
-			removedRoles:    removedByNode[result.Vantage],
-			addressCauses:   fault.OwnAddressCauses(scope, result.Vantage),
+			Vantage:       scope.Vantage(result.Vantage),
+			roles:         scope.Node(result.Vantage),
+			units:         result,
+			zmcontrol:     zmcontrolByNode[result.Vantage],
+			processes:     processesByNode[result.Vantage],
+			enabled:       enabledByNode[result.Vantage],
+			removedRoles:  removedByNode[result.Vantage],
+			addressCauses: fault.OwnAddressCauses(scope, result.Vantage),
 
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,
@@ -182,6 +203,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			crashes:             crashesByNode[result.Vantage],
 			storedErrors:        errorsByNode[result.Vantage],
 			isRefusing:          refusingByNode[result.Vantage],
+			isUnready:           unreadyByNode[result.Vantage],
 			firstContact:        firstContacts[result.Vantage],
 		}
 		node.collectServices(scope)
@@ -203,7 +225,7 @@ func (nodes servicesByNode) isInTransition(ref checks.FindingRef) bool {
 	return false
 }
 
-// collectServices fills in the field services from the systemd units and, if it ran, the result of zmcontrol.
+// collectServices fills in the field services from the systemd units, and adds those that zmcontrol runs.
 func (n *nodeServices) collectServices(scope checks.Scope) {
 	data, _ := n.units.Data()
 
@@ -235,76 +257,19 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		n.services = append(n.services, service)
 	}
 
-	if n.zmcontrol != nil {
-		listed, _ := n.zmcontrol.Data()
-		n.mergeZmcontrolServices(listed, states)
-	}
+	n.collectZmcontrolServices(states)
 }
 
-// mergeZmcontrolServices adds the services that zmcontrol lists to the node's services.
-// If systemd lists a service too, zmcontrol's status replaces systemd's only if zmcontrol reports the service as down.
-// The Consul agent always keeps the status from systemd, because systemd gives more details.
-func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, states runstate.Node) {
-	for _, entry := range listed {
-		service := n.statusFromZmcontrol(entry)
-		states.Zmcontrol = map[string]bool{service.Unit: service.state != runStateDown}
-		if status := states.StatusOf(service.Program); status.State == runstate.Starting {
-			service.state, service.problem = runStateInTransition, problemsByReason[status.Reason]
-		}
-
-		i := indexOfUnit(n.services, service.Unit)
-		switch {
-		case i < 0:
-			n.services = append(n.services, service)
-		case service.state == runStateDown && service.Program != programs.Consul:
-			n.services[i] = service
-		}
-	}
-}
-
-// statusFromZmcontrol returns the status of a service that zmcontrol lists.
-func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
-	info := programs.ByZmcontrolName(entry.Name)
-
-	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
-	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.Release26_3) &&
-		n.Release.Before(platform.Release26_6)
-	switch {
-	case entry.Running, isMisreported:
-		return serviceStatus{Program: info, state: runStateRunning}
-	case info.IsOptional:
-		return serviceStatus{Program: info, state: runStateNotNeeded}
-	case entry.Name == advancedName:
-		info.Impact = "logins, backups and mail storage"
-		return serviceStatus{
-			Program:       info,
-			state:         runStateDown,
-			problem:       problemAdvancedDown,
-			reportedState: checks.Textf("%s", entry.Detail),
-		}
-	}
-
-	reported := checks.Textf("%s: Stopped", entry.Name)
-	if entry.Detail != "" {
-		reported = checks.Textf("%s\n%s", reported, entry.Detail)
-	}
-	return serviceStatus{
-		Program:       info,
-		state:         runStateDown,
-		problem:       problemStopped,
-		reportedState: reported,
-		onlyWarns:     info.IsMinor,
-		errorLines:    entry.ErrorLines,
-	}
-}
-
-// provenance returns a record of where the data on this node's services came from: the probe of the systemd units and,
-// if it ran, the probe of zmcontrol.
+// provenance returns a record of the probes on which the states of this node's services rest.
 func (n *nodeServices) provenance() checks.Provenance {
-	if n.zmcontrol == nil {
-		return n.units.Proof()
+	proofs := []checks.Provenance{n.units.Proof()}
+	if n.processes != nil {
+		proofs = append(proofs, n.processes.Proof())
 	}
-	return checks.Combine(n.units.Proof(), n.zmcontrol.Proof())
+	if n.zmcontrol != nil {
+		proofs = append(proofs, n.zmcontrol.Proof())
+	}
+	return checks.Combine(proofs...)
 }
 
 // findService returns the status of a unit on a node, and whether it is known.
@@ -320,7 +285,7 @@ func (nodes servicesByNode) findService(unit, node string) (serviceStatus, bool)
 // wouldFailAgain reports whether the last run of a service that is down was a failure, so that a start is no fix.
 func (n *nodeServices) wouldFailAgain(service serviceStatus) bool {
 	_, hasFailedLast := n.failures[service.Unit]
-	return service.hasFailed() || hasFailedLast || len(service.errorLines) > 0
+	return service.hasFailed() || hasFailedLast || len(service.errorLines) > 0 && !service.quotesOutput
 }
 
 // servicesInState returns the node's services that are in the given state.

@@ -62,8 +62,11 @@ func TestObserveControl(t *testing.T) {
 	exit := &checks.ExitError{Name: "zmcontrol", Code: 1}
 	got, err := observe(carbonio.Output("zmcontrol/stopped"), exit)
 	require.NoError(t, err, "zmcontrol exits with 1 when a service is stopped")
-	require.Len(t, got, 9)
-	require.Equal(t, zmcontrolService{Name: "mta", Detail: "zmsaslauthdctl is not running"}, got[4])
+	require.Len(t, got, 10)
+	require.Equal(t, []zmcontrolService{
+		{Name: "mta", Detail: "zmsaslauthdctl is not running"},
+		{Name: "mta", Detail: "postfix is not running"},
+	}, got[4:6])
 	require.Equal(t, []zmcontrolService{
 		{Name: "mailbox", Running: true},
 		{Name: "service webapp", Running: true},

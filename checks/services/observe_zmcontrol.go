@@ -1,16 +1,18 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	"carbonio-check/internal/read/runstate"
+	"carbonio-check/platform"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/programs"
-	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -19,16 +21,36 @@ import (
 type zmcontrolService struct {
 	Name    string `json:"name"` // Name is zmcontrol's name for the service, such as "config service".
 	Running bool   `json:"runs,omitempty"`
-	// Detail is the first line that the service's own control script printed, if the service is stopped.
+	// Detail is a line that the service's own control script printed, if the service is stopped.
 	Detail string `json:"words,omitempty"`
-	// ErrorLines are the latest fatal lines in the logs of a stopped service.
-	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	lastWords
 }
 
-// zmcontrolTargets returns the local node if zmcontrol starts its services, and no target otherwise.
-func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
+// program returns the program that the line below a stopped row names, or else the row's own. A row such as "mta"
+// stands for several programs, and lists each that is down as "SCRIPT is not running".
+func (s zmcontrolService) program() *programs.Program {
+	own := programs.ByZmcontrolName(s.Name)
+	if _, isHopeless := runstate.FindStartError(own.Unit, s.ErrorLines); isHopeless {
+		return own // With a wrong password, zmstorectl takes a running MariaDB for stopped.
+	}
+
+	script, _, _ := strings.Cut(s.Detail, " ")
+	return cmp.Or(programs.ByScript(script), own)
+}
+
+// hasZmcontrol reports whether zmcontrol starts the mail services of the local node.
+func hasZmcontrol(scope checks.Scope, host checks.Host) (bool, error) {
 	exists, err := host.Exists(zmcontrolPath)
-	if !exists || !scope.Self().OS.UsesZmcontrol() || err != nil {
+	return exists && scope.Self().OS.UsesZmcontrol(), err
+}
+
+// zmcontrolTargets returns the local node if only zmcontrol can tell the state of its services. The command starts JVMs, so
+// it is run only if processes are hidden, or for the modules of Carbonio Advanced.
+func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
+	self := scope.Self()
+	mayHaveAdvanced := scope.Node(self.Node).Has(platform.ComponentMailstore) && self.Edition != checks.EditionCommunity
+
+	if has, err := hasZmcontrol(scope, host); !has || !mayHaveAdvanced && runstate.SeesAllProcesses(host) {
 		return nil, err
 	}
 	return checks.ThisNode(scope, host)
@@ -50,8 +72,13 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 
 	services := parseZmcontrolStatus(output)
 	for i, service := range services {
-		if !service.Running {
-			services[i].ErrorLines = readStoppedServiceErrors(ctx, host, programs.ByZmcontrolName(service.Name).Unit)
+		if service.Running {
+			continue
+		}
+
+		services[i].lastWords = readHopelessStart(ctx, host, programs.ByZmcontrolName(service.Name))
+		if len(services[i].ErrorLines) == 0 {
+			services[i].lastWords = readLastWords(ctx, host, service.program())
 		}
 	}
 
@@ -64,20 +91,6 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 		return nil, err
 	}
 	return nil, fmt.Errorf("zmcontrol status returned no services: %s", lastLine(output))
-}
-
-// readStoppedServiceErrors returns the error that a service repeats while zmcontrol starts it, or else its fatal lines.
-// Nothing restarts such a service, so those may be hours old.
-func readStoppedServiceErrors(ctx context.Context, host checks.Host, unit string) errorlines.Lines {
-	files := programs.ByUnit(unit).Logs
-	if lines, _ := errorlines.Repeated(ctx, host, errorlines.Source{Files: files}); len(lines) > 0 {
-		return lines
-	}
-
-	if unit == programs.Mailbox.Unit { // zmcontrol reports the mailbox and MariaDB as one service.
-		files = slices.Concat(files, programs.MariaDB.Logs)
-	}
-	return errorlines.RecentFatal(ctx, host, errorlines.Source{Files: files}, 12*time.Hour)
 }
 
 // lastLine returns the last non-empty line of a command's output, truncated for a message.
@@ -115,7 +128,7 @@ func parseZmcontrolStatus(output string) []zmcontrolService {
 }
 
 // parseZmcontrolRows returns a service for each row. A stopped service is followed by lines from its own control script,
-// which are indented by two tabs.
+// which are indented by two tabs. If those name several programs, the row is repeated for each.
 func parseZmcontrolRows(output string) []zmcontrolService {
 	var services []zmcontrolService
 	for line := range strings.Lines(output) {
@@ -129,8 +142,15 @@ func parseZmcontrolRows(output string) []zmcontrolService {
 		if !isDetail || len(services) == 0 {
 			continue
 		}
-		if last := &services[len(services)-1]; !last.Running && last.Detail == "" {
-			last.Detail = checks.TruncateErrorDetail(strings.TrimSpace(detail))
+
+		last := &services[len(services)-1]
+		next := zmcontrolService{Name: last.Name, Detail: checks.TruncateErrorDetail(strings.TrimSpace(detail))}
+		switch {
+		case last.Running:
+		case last.Detail == "":
+			*last = next
+		case next.program().Unit != last.program().Unit:
+			services = append(services, next)
 		}
 	}
 	return services

@@ -53,8 +53,9 @@ func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	switch {
 	case service.problem == problemRepeatsError, service.problem == problemFailedStart:
 		ports = nil // The starting program opens some of its ports early, and reports one that it cannot have.
-	case mayBeRunning, !service.mayHaveCrashed():
-		ports = xslices.Filter(ports, func(port occupiedPort) bool { return isHeldByOtherProgram(service.Program, port) })
+	case mayBeRunning, !service.hasFailed():
+		// A holder with the program's own name may be that program, which has started meanwhile.
+		ports = xslices.Filter(ports, func(port occupiedPort) bool { return n.isKeptFrom(service, port) })
 	}
 
 	for _, holder := range n.failures[service.Unit].PortHolders {
@@ -65,15 +66,16 @@ func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	return ports
 }
 
-// heldPorts returns those of the occupied ports that are known to keep the service from starting: another program
-// listens there, or the service has reported that the port is in use.
+// heldPorts returns those of the occupied ports that are known to keep the service from starting.
 func (n *nodeServices) heldPorts(service serviceStatus) []occupiedPort {
-	return xslices.Filter(n.occupiedPorts(service), func(port occupiedPort) bool {
-		isReported := slices.ContainsFunc(n.failures[service.Unit].PortHolders, func(holder checks.Listener) bool {
-			return holder.Port == port.number
-		})
-		return isReported && port.program != "" || isHeldByOtherProgram(service.Program, port)
-	})
+	return xslices.Filter(n.occupiedPorts(service), func(port occupiedPort) bool { return n.isKeptFrom(service, port) })
+}
+
+// isKeptFrom reports whether another program listens on a port of the service, or the service has reported it to be in use.
+func (n *nodeServices) isKeptFrom(service serviceStatus, port occupiedPort) bool {
+	isOnPort := func(holder checks.Listener) bool { return holder.Port == port.number }
+	isReported := slices.Contains(service.busyPorts, port.number) || slices.ContainsFunc(n.failures[service.Unit].PortHolders, isOnPort)
+	return isReported && port.program != "" || isHeldByOtherProgram(service.Program, port)
 }
 
 func isHeldByOtherProgram(owner *programs.Program, port occupiedPort) bool {

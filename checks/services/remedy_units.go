@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/checks/shell"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
@@ -93,18 +95,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return known.remedy.Then(n.restartRemedy(service))
 	}
 	if service.isFromZmcontrol() && unit != programs.Consul.Unit {
-		remedy := n.occupiedPortsRemedy(service).Then(service.deniedFileRemedy())
-		if len(remedy) == 0 && n.wouldFailAgain(service) {
-			remedy = checks.Fixf("Find the error in the log of %s, and correct its cause if it is still current.", unit)
-		}
-		remedy = remedy.Then(service.templateRemedy(), zmcontrolStartRemedy)
-		if unit == programs.Mailbox.Unit {
-			remedy = remedy.InspectHere("tail -n 50 " + programs.MailboxLog + " " + programs.MariaDBLog)
-		}
-		if data.HasRunTemplates {
-			return remedy.InspectHere("journalctl -u 'carbonio-run-*' -n 50")
-		}
-		return remedy.InspectHere("tail -n 50 " + programs.MailLog)
+		return n.zmcontrolRemedy(service)
 	}
 
 	start := fix.StartUnit{Unit: unit}
@@ -138,6 +129,41 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		}
 	}
 	return n.occupiedPortsRemedy(service).Then(correct, service.templateRemedy(), service.deniedFileRemedy(), n.restartRemedy(service))
+}
+
+// zmcontrolRemedy returns the steps that start a service which zmcontrol runs. They are the same for programs that were
+// simply stopped, so that those share an entry.
+func (n *nodeServices) zmcontrolRemedy(service serviceStatus) checks.Remedy {
+	showLogs := func(files ...string) shell.Command {
+		tail := shell.Commandf("tail -n 50 %s", files)
+		if data, _ := n.units.Data(); data.HasRunTemplates {
+			return shell.Lines(tail, shell.Commandf("journalctl -u 'carbonio-run-*' -n 50"))
+		}
+		return tail
+	}
+
+	// zmcontrol does not record whether a program has failed, and a JVM or MariaDB may do so without a fatal line.
+	mayHaveFailed := n.wouldFailAgain(service) || service.Output != "" || service.Program == programs.MariaDB
+
+	known := n.occupiedPortsRemedy(service).Then(service.deniedFileRemedy())
+	if len(known) > 0 || !mayHaveFailed {
+		return known.Then(service.templateRemedy(), zmcontrolStartRemedy).InspectHere("%s", showLogs(programs.MailLog))
+	}
+	return checks.Fixf("Look for an error in the log of %s, and correct the cause if it is still current.", service.Unit).
+		InspectHere("%s", showLogs(logFilesOf(service.Program)...)).
+		Then(service.templateRemedy(), zmcontrolStartRemedy)
+}
+
+// logFilesOf returns the files in which a program may have left the reason for its end.
+func logFilesOf(program *programs.Program) []string {
+	files := xslices.Map(program.Logs, func(log programs.Log) string { return log.Path })
+	switch {
+	case program.Output != "":
+		return xslices.AppendMissing(files, program.Output)
+	case len(files) == 0:
+		return []string{programs.MailLog}
+	}
+	return files
 }
 
 // templateRemedy returns the sentence that leads from a generated file in the service's errors to its template, or nil.

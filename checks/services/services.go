@@ -1,12 +1,12 @@
 // Package services checks the services on a node where Carbonio is installed.
 //
-// Each node probes only itself: its systemd units and zmcontrol, the health endpoints and ports of its services,
+// Each node probes only itself: its systemd units and processes, the health endpoints and ports of its services,
 // its registrations in Consul, its packages, its configuration files, its open files and its logs. The Consul
 // service definitions that the packages install (package meshdef) show which services a node should run and where
 // they report their health. The judge compares nodes only for package versions and for configuration.
 //
 // This file declares the checks and probes. The probes are in observe_*.go and the judges in judge_*.go. Start
-// reading at judge in judge.go, and then node_state.go, which merges the states from systemd and zmcontrol.
+// reading at judge in judge.go, and then node_state.go and zmcontrol_states.go, which determine the services' states.
 package services
 
 import (
@@ -52,6 +52,13 @@ var (
 		Targets: checks.ThisNode,
 		Observe: observeUnits,
 		Certain: checks.AlwaysConclusive[unitsData],
+	}
+	processesProbe = &checks.Probe[[]platform.Component, processesData]{
+		Kind:    "processes",
+		Root:    "it reads the executables of other users' processes",
+		Targets: processesTargets,
+		Observe: observeProcesses,
+		Certain: checks.AlwaysConclusive[processesData],
 	}
 	zmcontrolProbe = &checks.LocalProbe[[]zmcontrolService]{
 		Kind:    "zmcontrol",
@@ -182,11 +189,13 @@ var unitsCheck = &checks.Check{
 		InspectHere(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
-		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
+		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol and the control scripts"),
 		platform.SourceMailboxRepo.WithDetail(programs.Mailbox.UnitFile()),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, crashesProbe, storedErrorsProbe},
+	Probes: []checks.AnyProbe{
+		unitsProbe, processesProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, crashesProbe, storedErrorsProbe,
+	},
 	Limits: []string{
 		"A unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
 			"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
@@ -201,7 +210,12 @@ var unitsCheck = &checks.Check{
 		limits.Sentence("Crashes are read from the newest %s messages of systemd about Carbonio's services, which needs root. "+
 			"An exit with an error is no crash within %s after any of them was started or stopped, but a fatal signal is. "+
 			"The crashes of services that zmcontrol starts are not seen.", maxCrashEntries, settlingPeriod),
-		"Except during the boot, a service that zmcontrol is still starting counts as down, because zmcontrol reports it so.",
+		"On Ubuntu 22.04 and RHEL 8, a mail service runs if it has a process with Carbonio's executable. While LDAP cannot be read, " +
+			"the filters and memcached may be disabled, so only the other programs of the node's roles count as stopped.",
+		limits.Sentence("There, a service counts as starting only while the init script runs, for at most %s. During a manual "+
+			"\"zmcontrol start\", it counts as stopped until it has a process.", runstate.MaxWait),
+		"A stopped JVM that zmcontrol runs is shown with the end of its .out file, which may be old. The frames of " +
+			"a stack trace do not count, and a later fatal line in mailbox.log takes the place of that file.",
 		limits.Sentence("With more than %s Carbonio units, the result is unknown.", maxUnits),
 	},
 }

@@ -26,7 +26,7 @@ func (d *diagnosis) completeFixes() {
 
 		causes := xslices.Filter(draft.findings, draft.showsFixOf)
 		lasting := xslices.Filter(draft.findings, func(v *graph.Vertex) bool {
-			return (needsOwnFix(v) || needsStart(v) || needsPostfixReload(v)) && !draft.showsFixOf(v)
+			return (needsOwnFix(v) || needsStart(v) || needsAmavisRestart(v) || needsPostfixReload(v)) && !draft.showsFixOf(v)
 		})
 
 		for _, node := range xslices.SortedUnique(xslices.Map(lasting, nodeOfVertex)) {
@@ -48,6 +48,7 @@ func (i *draft) showsFixOf(v *graph.Vertex) bool {
 
 func needsOwnFix(v *graph.Vertex) bool        { return v.Marks.Has(mark.NeedsOwnFix) }
 func needsStart(v *graph.Vertex) bool         { return v.Marks.Has(mark.NeedsStart) }
+func needsAmavisRestart(v *graph.Vertex) bool { return v.Marks.Has(mark.NeedsAmavisRestart) }
 func needsPostfixReload(v *graph.Vertex) bool { return v.Marks.Has(mark.NeedsPostfixReload) }
 func nodeOfVertex(v *graph.Vertex) string     { return nodeOfUnits(v.Finding) }
 
@@ -72,8 +73,15 @@ func (d *diagnosis) stepsAfterCauses(node string, causes, consequences []*graph.
 			RunOn(node, "%s", apply.StartCommand(system, stopped)))
 	}
 
+	isOfPostfix := func(v *graph.Vertex) bool { return slices.Contains(v.Units, programs.Postfix.Unit) }
+	startsPostfix := slices.ContainsFunc(slices.Concat(causes, xslices.Filter(consequences, needsStart)), isOfPostfix)
+	if slices.ContainsFunc(consequences, needsAmavisRestart) && !startsPostfix {
+		steps = steps.Then(checks.Fixf("Then restart amavis, whose open connections otherwise go on deferring mail.").
+			RunOn(node, "%s", programs.Amavis.ReloadCommand(system)))
+	}
+
 	refreshesPostfix := func(cause *graph.Vertex) bool {
-		return slices.Contains(cause.Units, programs.Postfix.Unit) || apply.ReloadsPostfix(cause.Remedy.ForVantage(cause.Vantage), node)
+		return isOfPostfix(cause) || apply.ReloadsPostfix(cause.Remedy.ForVantage(cause.Vantage), node)
 	}
 	if slices.ContainsFunc(consequences, needsPostfixReload) && !slices.ContainsFunc(causes, refreshesPostfix) {
 		steps = steps.Then(checks.Fixf("Then reload Postfix, which otherwise goes on refusing some mail.").RunOn(node, "%s", programs.Postfix.Reload))

@@ -65,7 +65,7 @@ func Observe(ctx context.Context, host checks.Host, program *programs.Program) (
 		return Data{}, err
 	}
 
-	// The process stands in for "zmcontrol status", which takes too long.
+	// zmcontrol starts a program without a unit.
 	if program.IsMailService() && node.StatusOf(program).State == runstate.Stopped {
 		node.Zmcontrol = map[string]bool{program.Unit: runstate.HasProcess(ctx, host, program)}
 	}

@@ -52,6 +52,8 @@ const (
 	FixStartsUnits Trait = "has a fix that starts its units"
 	// NeedsPostfixReload marks a failure that outlasts its cause in some of Postfix's processes.
 	NeedsPostfixReload Trait = "needs a reload of Postfix"
+	// NeedsAmavisRestart marks a failure that outlasts its cause in the connections that amavis keeps open to Postfix.
+	NeedsAmavisRestart Trait = "needs a restart of amavis"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
 	// GotNoResponse marks the failure of a port that is silent although its node is up, for which a firewall is blamed.

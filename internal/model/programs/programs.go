@@ -23,6 +23,10 @@ type Program struct {
 	Unit string
 	// Processes are the kernel's names for the processes that hold the program's ports, if they are known.
 	Processes []string
+	// JavaArgument tells the program's JVM from others.
+	JavaArgument string
+	// PerlScript is the start of the path, or of the title, of a program that Perl runs.
+	PerlScript string
 	// ConsulServices are the services that the program provides in the mesh. The first is its main one.
 	ConsulServices []string
 	// LDAPServices are the values of zimbraServiceEnabled that need the program. It is switched off if the node's LDAP entry
@@ -35,12 +39,16 @@ type Program struct {
 	// Logs are the files with the errors that do not reach the unit's journal. The syslog lines of a process that exits at
 	// once often lack their unit there, and zmcontrol starts programs without one.
 	Logs []Log
+	// Output is the file that receives the standard error of the program's JVM, if there is one.
+	Output string
 	// Data is what the program keeps on disk, if anything.
 	Data checks.DataStore
 	// OwnDir is a directory in which every file belongs to the program's user, if one is known.
 	OwnDir string
 	// Requires is the program on the same node without which this one cannot run, or nil.
 	Requires *Program
+	// Members are the programs that zmcontrol starts with this one, and lists only in its row.
+	Members []*Program
 	// AsksConfigd is set if the unit's ExecStartPre is known to fail until configd listens.
 	AsksConfigd bool
 	// UsesHostname is set if the program does not start on a renamed machine, because its files have the old name.
@@ -132,6 +140,11 @@ func ByZmcontrolName(name string) *Program {
 	return &Program{Name: name, Unit: name}
 }
 
+// ByScript returns the program that a control script starts, or nil.
+func ByScript(script string) *Program {
+	return find(func(p *Program) bool { return p.IsMailService() && p.script == script })
+}
+
 // ByPort returns the program that should listen on a port, or nil if that is none of Carbonio's.
 func ByPort(port platform.Port) *Program {
 	if port.Exporter {
@@ -206,6 +219,9 @@ func (p *Program) IsMailService() bool { return p.script != "" }
 func (p *Program) IsRunByZmcontrol(system checks.OS) bool {
 	return p.IsMailService() && system.UsesZmcontrol()
 }
+
+// IsIndispensable reports whether the program's role cannot do without it.
+func (p *Program) IsIndispensable() bool { return !p.isFilter && !p.IsMinor && !p.IsOptional }
 
 // NeedsConsul reports whether the program cannot start without Consul. The message broker takes a lock there.
 func (p *Program) NeedsConsul() bool { return p == Broker || p.IsSidecar() }

@@ -10,8 +10,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// The sources are targets.rst in the Carbonio manual, control.pl and configd.cf in carbonio-core-utils, the service registry
-// of carbonio-configd, the units in carbonio-thirds, and postfix_master.cf.in and the FILTER tables in carbonio-mta.
+// The sources are targets.rst in the Carbonio manual, control.pl, the control scripts and configd.cf in carbonio-core-utils,
+// the service registry of carbonio-configd, the units in carbonio-thirds, and postfix_master.cf.in and the FILTER tables
+// in carbonio-mta.
 
 // The log files.
 const (
@@ -31,9 +32,14 @@ const InitScriptUnit = "carbonio.service"
 // MailTargets are the systemd targets that group the mail services.
 var MailTargets = xslices.Map(Roles, func(role Role) string { return role.Target })
 
-// All lists the programs. A mail service comes after the one that it requires.
+// MailServices lists the programs that zmcontrol starts on older systems. Each comes after the one that it requires.
+var MailServices = []*Program{
+	LDAP, Configd, MariaDB, Mailbox, Nginx, Memcached, Postfix, Amavis, ClamAV, OpenDKIM, Saslauthd, Freshclam, Stats, Milter, Policyd,
+}
+
+// All lists the programs.
 var All = slices.Concat(
-	[]*Program{LDAP, Configd, MariaDB, Mailbox, Nginx, Memcached, Postfix, Amavis, ClamAV, OpenDKIM, Saslauthd, Freshclam, Stats, Milter, Policyd},
+	MailServices,
 	[]*Program{Consul, PostgreSQL, Patroni, HAProxy, Kafka, ZooKeeper},
 	meshServices,
 	[]*Program{ProxySidecar, MailboxSidecar, DispatcherHTTPSidecar, DispatcherXMPPSidecar},
@@ -63,6 +69,8 @@ var (
 	Configd = &Program{
 		Name:           "carbonio-configd",
 		Unit:           "carbonio-configd",
+		Processes:      []string{"java", "configd"}, // The second one is the successor, which is written in Go.
+		JavaArgument:   "/opt/zextras/libexec/zmconfigd",
 		Impact:         "the startup of other services that depend on this service",
 		awaits:         []*Program{LDAP},
 		script:         "zmconfigdctl",
@@ -81,9 +89,10 @@ var (
 		script:       "mysql.server",
 	}
 	Mailbox = &Program{
-		Name:      "the mailbox",
-		Unit:      "carbonio-appserver",
-		Processes: []string{"java"},
+		Name:         "the mailbox",
+		Unit:         "carbonio-appserver",
+		Processes:    []string{"java"},
+		JavaArgument: "com.zextras.mailbox.Mailbox",
 		ConsulServices: []string{
 			"carbonio-mailbox", "carbonio-mailbox-admin", "carbonio-mailbox-nslookup", "carbonio-mailbox-internal-api",
 			"carbonio-advanced", "carbonio-auth", "carbonio-address-book", "carbonio-authz", "carbonio-license",
@@ -91,8 +100,10 @@ var (
 		LDAPServices:   []string{"mailbox"},
 		Components:     []platform.Component{platform.ComponentMailstore},
 		Logs:           []Log{{Path: MailboxLog}, {Path: MailboxOutput}},
+		Output:         MailboxOutput,
 		Data:           checks.MailboxData,
 		Requires:       MariaDB,
+		Members:        []*Program{MariaDB},
 		UsesHostname:   true,
 		Impact:         "access to the mailboxes on this node",
 		script:         "zmmailboxdctl",
@@ -141,6 +152,7 @@ var (
 		Logs:           []Log{{Path: MailLog, Tag: "postfix"}},
 		Data:           checks.MailQueueData,
 		Requires:       Configd,
+		Members:        []*Program{Milter, Saslauthd},
 		Impact:         "mail delivery to and from this node",
 		awaits:         []*Program{Saslauthd, Milter},
 		script:         "zmmtactl",
@@ -155,6 +167,7 @@ var (
 	Amavis = &Program{
 		Name:           "amavis",
 		Unit:           "carbonio-mailthreat",
+		PerlScript:     "/opt/zextras/common/sbin/amavisd (master)",
 		LDAPServices:   []string{"amavis", "antispam", "antivirus"},
 		Ports:          []int{10024, 10026, 10032},
 		Logs:           []Log{{Path: MailLog, Tag: "amavis"}},
@@ -183,6 +196,7 @@ var (
 		Logs:           []Log{{Path: ClamAVLog}},
 		OwnDir:         "/opt/zextras/data/clamav",
 		Requires:       Configd,
+		Members:        []*Program{Freshclam},
 		// amavis passes a message on if no scanner works, unless $virus_scanners_failure_is_fatal is set. Carbonio does not
 		// set it (carbonio-amavis: amavisd.conf.in).
 		Impact:         "virus scanning, so mail is delivered unscanned",
@@ -198,6 +212,7 @@ var (
 	OpenDKIM = &Program{
 		Name:           "OpenDKIM",
 		Unit:           "carbonio-opendkim",
+		Processes:      []string{"opendkim"},
 		LDAPServices:   []string{"opendkim"},
 		Ports:          []int{8465},
 		Logs:           []Log{{Path: MailLog, Tag: "opendkim"}},
@@ -221,6 +236,7 @@ var (
 	Saslauthd = &Program{
 		Name:           "saslauthd",
 		Unit:           "carbonio-saslauthd",
+		Processes:      []string{"saslauthd"},
 		LDAPServices:   []string{"mta"},
 		Requires:       Configd,
 		AsksConfigd:    true,
@@ -235,6 +251,8 @@ var (
 	Freshclam = &Program{
 		Name:           "freshclam",
 		Unit:           "carbonio-freshclam",
+		Impact:         "updates of the virus signatures, so they get old",
+		Processes:      []string{"freshclam"},
 		LDAPServices:   []string{"antivirus"},
 		IsMinor:        true,
 		awaits:         []*Program{Configd},
@@ -244,6 +262,7 @@ var (
 	Stats = &Program{
 		Name:         "carbonio-stats",
 		Unit:         "carbonio-stats",
+		PerlScript:   "/opt/zextras/libexec/zmstat-",
 		LDAPServices: []string{"stats"},
 		IsMinor:      true,
 		// A single server may run without it.
@@ -255,7 +274,10 @@ var (
 	Milter = &Program{
 		Name:           "Carbonio's milter",
 		Unit:           "carbonio-milter",
+		Processes:      []string{"java"},
+		JavaArgument:   "com.zimbra.cs.milter.MilterServer",
 		Ports:          []int{7026},
+		Output:         "/opt/zextras/log/milter.out",
 		IsOptional:     true,
 		awaits:         []*Program{Configd},
 		script:         "zmmilterctl",
@@ -266,6 +288,7 @@ var (
 	Policyd = &Program{
 		Name:           "cbpolicyd",
 		Unit:           "carbonio-policyd",
+		PerlScript:     "/opt/zextras/common/bin/cbpolicyd",
 		LDAPServices:   []string{"cbpolicyd"},
 		Ports:          []int{10031}, // This is the default of zimbraCBPolicydBindPort.
 		IsOptional:     true,

@@ -1,9 +1,9 @@
 // Package errorlines finds the lines in which a program has logged why it failed, whatever their wording.
 //
-// Logs also hold the data of users and strangers. So only the lines of a start, fatal lines and the errors of servers that
-// no user talks to are taken (select.go, repeated.go). They are returned without SQL, requests, mail addresses and the
-// addresses of clients (clean.go). They have no times and process IDs either, so that programs that fail for the same
-// reason have equal lines.
+// Logs also hold the data of users and strangers. So only the lines of a start, fatal lines, the last output of a JVM and the
+// errors of servers that no user talks to are taken (select.go, repeated.go). They are returned without SQL, requests, mail
+// addresses and the addresses of clients (clean.go). They have no times and process IDs either, so that programs that fail
+// for the same reason have equal lines.
 package errorlines
 
 import (
@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"carbonio-check/internal/read/logtail"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
@@ -184,6 +186,17 @@ func Matching(ctx context.Context, host checks.Host, file programs.Log, since ti
 		}
 	}
 	return Last(ctx, host, matching)
+}
+
+// EndOfOutput returns the last lines that a JVM has printed, whatever their wording, and when it did. The frames of a stack
+// trace are left out, so that they do not displace its exception.
+func EndOfOutput(ctx context.Context, host checks.Host, file string) (Lines, time.Time) {
+	output, _ := logtail.ReadText(ctx, host.Files, logtail.Query{Path: file, Now: time.Now(), MaxBytes: maxFileBytes})
+	lines := xslices.Filter(strings.Split(output.Content, "\n"), func(line string) bool {
+		line = strings.TrimSpace(line)
+		return line != "" && !framePattern.MatchString(line)
+	})
+	return Last(ctx, host, lines), output.Modified
 }
 
 // Last returns the last of the lines that the caller has found to be errors.

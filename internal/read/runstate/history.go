@@ -43,6 +43,8 @@ type History struct {
 	FirstAttempt time.Time `json:",omitzero"`
 	// IsRecovering is set if the program is a database that is repairing its files.
 	IsRecovering bool `json:",omitempty"`
+	// IsOverdue is set if the unit is the init script's, and has been starting for longer than MaxWait.
+	IsOverdue bool `json:",omitempty"`
 }
 
 // isOutlivedBy reports whether the unit has been up clearly longer than between its failures. systemd keeps counting the
@@ -59,11 +61,11 @@ type Failure struct {
 	IsSilentPreparation bool `json:",omitempty"`
 }
 
-// Read returns what the local node knows about some programs. It does not run zmcontrol, which takes too long, so a
-// program that zmcontrol has started counts as stopped.
+// Read returns what the local node knows about some programs. It does not read the list of processes, so a program
+// that zmcontrol has started counts as stopped.
 func Read(ctx context.Context, host checks.Host, wanted ...*programs.Program) (Node, error) {
 	node := Node{Histories: map[string]History{}, IsRefusing: map[string]bool{}}
-	if err := node.add(ctx, host, append(slices.Clip(wanted), programs.ByUnit(programs.InitScriptUnit))); err != nil {
+	if err := node.add(ctx, host, append(slices.Clip(wanted), InitScript)); err != nil {
 		return node, err
 	}
 
@@ -88,6 +90,9 @@ func (n *Node) add(ctx context.Context, host checks.Host, wanted []*programs.Pro
 
 	for _, unit := range xslices.Filter(units, NeedsHistory) {
 		n.Histories[programs.ByUnit(unit.Name).Unit], _ = ReadHistory(ctx, host, unit)
+	}
+	if IsInitScriptOverdue(ctx, host, units) {
+		n.Histories[InitScript.Unit] = History{IsOverdue: true}
 	}
 	if slices.Contains(wanted, programs.MariaDB) && IsMariaDBRecovering(ctx, host) {
 		n.Histories[programs.MariaDB.Unit] = History{IsRecovering: true}

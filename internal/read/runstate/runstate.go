@@ -74,10 +74,12 @@ type Node struct {
 	ProbedFor time.Duration
 	Units     []systemd.UnitDetails
 	Histories map[string]History
-	// Zmcontrol holds whether the programs that "zmcontrol status" lists are running.
+	// Zmcontrol holds whether the programs that zmcontrol starts have a process, as far as that is known.
 	Zmcontrol map[string]bool
 	// IsRefusing holds the programs that have just refused a connection.
 	IsRefusing map[string]bool
+	// IsUnready holds the programs that have just failed to serve any one of their ports.
+	IsUnready map[string]bool
 }
 
 // Unit returns what systemd reports about a program, or the zero value.
@@ -89,24 +91,19 @@ func (n Node) Unit(program *programs.Program) systemd.UnitDetails {
 	return n.Units[i]
 }
 
-// StatusOf returns the state of a program. One that neither systemd nor zmcontrol lists is stopped. The order of the cases
-// matters.
+// StatusOf returns the state of a program. One about which nothing is known is stopped. The order of the cases matters.
 func (n Node) StatusOf(program *programs.Program) Status {
 	unit, history := n.Unit(program), n.Histories[program.Unit]
-	runsByZmcontrol, isListedByZmcontrol := n.Zmcontrol[program.Unit]
+	_, isKnownToZmcontrol := n.Zmcontrol[program.Unit]
 	hasNoProcess := unit.Active == "" || unit.Active == "inactive" || unit.Active == "failed"
 
 	switch {
 	case history.IsRecovering:
 		return Status{Starting, Recovering}
-	case runsByZmcontrol:
-		return Status{Running, Ordinary}
-	case isListedByZmcontrol && program == programs.Mailbox && n.Histories[programs.MariaDB.Unit].IsRecovering:
-		return Status{Starting, Recovering} // zmcontrol reports the two as one service.
-	case (isListedByZmcontrol || program.IsMailService() && hasNoProcess) && n.isInitScriptStarting():
+	case isKnownToZmcontrol:
+		return n.statusUnderZmcontrol(program)
+	case program.IsMailService() && hasNoProcess && n.isInitScriptStarting():
 		return Status{Starting, Waiting}
-	case isListedByZmcontrol:
-		return Status{Stopped, Ordinary}
 
 	case hasNoProcess && unit.Queued:
 		return Status{Starting, Waiting}
@@ -133,11 +130,6 @@ func (n Node) CrashLines(program *programs.Program) errorlines.Lines {
 		return nil
 	}
 	return history.ErrorLines
-}
-
-func (n Node) isInitScriptStarting() bool {
-	status := n.StatusOf(programs.ByUnit(programs.InitScriptUnit))
-	return status.State == Starting && status.Reason != Stopping
 }
 
 func (n Node) statusInTransition(program *programs.Program) Status {

@@ -147,9 +147,9 @@ func TestRecoveryOfMariaDB(t *testing.T) {
 
 	node := Node{
 		Histories: map[string]History{programs.MariaDB.Unit: {IsRecovering: true}},
-		Zmcontrol: map[string]bool{programs.Mailbox.Unit: false},
+		Zmcontrol: map[string]bool{programs.MariaDB.Unit: true},
 	}
-	assert.Equal(t, Status{Starting, Recovering}, node.StatusOf(programs.Mailbox))
+	assert.Equal(t, Status{Starting, Recovering}, node.StatusOf(programs.MariaDB))
 }
 
 func TestUnitThatBecameActiveDuringTheProbesWasStarting(t *testing.T) {

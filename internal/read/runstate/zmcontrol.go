@@ -1,0 +1,133 @@
+package runstate
+
+// This file finds the state of the programs that zmcontrol starts, on systems where they have no units.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/symlinks"
+	"carbonio-check/internal/x/xslices"
+)
+
+const carbonioDir = "/opt/zextras"
+
+// InitScript is the program that runs zmcontrol at the boot.
+var InitScript = programs.ByUnit(programs.InitScriptUnit)
+
+func (n Node) statusUnderZmcontrol(program *programs.Program) Status {
+	hasProcess, isBooting := n.Zmcontrol[program.Unit], n.isInitScriptStarting()
+
+	switch {
+	case !hasProcess && isBooting:
+		return Status{Starting, Waiting}
+	case !hasProcess:
+		return Status{Stopped, Ordinary}
+	case isBooting && n.IsUnready[program.Unit]:
+		return Status{Starting, Ordinary}
+	case isBooting, n.StatusOf(InitScript).Reason == JustStarted:
+		return Status{Running, JustStarted}
+	}
+	return Status{Running, Ordinary}
+}
+
+func (n Node) isInitScriptStarting() bool {
+	status := n.StatusOf(InitScript)
+	return status.State == Starting && status.Reason != Stopping && !n.Histories[InitScript.Unit].IsOverdue
+}
+
+// IsInitScriptOverdue reports whether the init script is among the units, and has been starting for longer than MaxWait. The
+// time of one that still waits for its turn counts from the boot.
+func IsInitScriptOverdue(ctx context.Context, host checks.Host, units []systemd.UnitDetails) bool {
+	unit := Node{Units: units}.Unit(InitScript)
+	if unit.Active != "activating" && !unit.Queued {
+		return false
+	}
+
+	output, _ := host.Run(ctx, "systemctl", "show", "--value", "--property=InactiveExitTimestampMonotonic", unit.Name)
+	began, err := strconv.ParseInt(strings.TrimSpace(output), 10, 64)
+	return err == nil && systemd.Uptime(host)-time.Duration(began)*time.Microsecond > MaxWait
+}
+
+// SeesAllProcesses reports whether the executables of other users' processes can be read. That takes CAP_SYS_PTRACE, without
+// which /proc may also hide those processes.
+func SeesAllProcesses(host checks.Host) bool {
+	_, err := fs.ReadLink(host.Files, "proc/1/exe")
+	return err == nil
+}
+
+// FindRunning returns the mail services that have a process, as the control scripts in carbonio-core-utils find them. It
+// returns an error if it may have missed one.
+func FindRunning(ctx context.Context, host checks.Host) ([]*programs.Program, error) {
+	if !SeesAllProcesses(host) {
+		return nil, fmt.Errorf("%w: the processes of other users are hidden", fs.ErrPermission)
+	}
+	processes, err := host.Machine.Processes(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var running []*programs.Program
+	for _, listed := range processes {
+		executable, err := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", listed.PID))
+		candidate := process{listed, host, strings.TrimSuffix(executable, " (deleted)")}
+		if errors.Is(err, fs.ErrPermission) && slices.ContainsFunc(programs.MailServices, candidate.hasNameOf) {
+			return nil, err
+		}
+		running = xslices.AppendMissing(running, xslices.Filter(programs.MailServices, candidate.runs)...)
+	}
+	return running, ctx.Err()
+}
+
+// A process has no executable if it has ended, or belongs to the kernel.
+type process struct {
+	checks.Process
+	host       checks.Host
+	executable string
+}
+
+func (p process) runs(program *programs.Program) bool {
+	if program.PerlScript != "" {
+		return strings.HasPrefix(path.Base(p.executable), "perl") && strings.HasPrefix(p.readScript(), program.PerlScript)
+	}
+	return p.hasNameOf(program) && p.hasCarboniosExecutable() && (p.Name != "java" || slices.Contains(p.readArguments(), program.JavaArgument))
+}
+
+func (p process) hasNameOf(program *programs.Program) bool {
+	return slices.Contains(program.Processes, p.Name)
+}
+
+// hasCarboniosExecutable allows for links, which the kernel has resolved.
+func (p process) hasCarboniosExecutable() bool {
+	isLinkedFrom := func(dir string) bool {
+		return p.executable == symlinks.Resolve(p.host, path.Join(carbonioDir, "common", dir, p.Name))
+	}
+	return strings.HasPrefix(p.executable, symlinks.Resolve(p.host, carbonioDir)+"/") ||
+		slices.ContainsFunc([]string{"bin", "sbin", "libexec"}, isLinkedFrom)
+}
+
+// readArguments returns the command line, which may hold passwords, and so must not leave this file.
+func (p process) readArguments() []string {
+	commandLine, _ := p.host.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID)) // The process may have ended.
+	return strings.Split(commandLine, "\x00")
+}
+
+// readScript returns the script that Perl runs, or the title with which that script has replaced the command line.
+func (p process) readScript() string {
+	for _, argument := range p.readArguments() {
+		if !strings.HasPrefix(path.Base(argument), "perl") && !strings.HasPrefix(argument, "-") {
+			return argument
+		}
+	}
+	return ""
+}
