@@ -12,12 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/model/checkid"
-	"carbonio-check/internal/model/fault"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"

@@ -6,9 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/checks/fix"
-
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"

@@ -8,13 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/read/runstate"
-	"carbonio-check/platform"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // zmcontrolService is one service in the output of "zmcontrol status".

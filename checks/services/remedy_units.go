@@ -4,10 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/checks/shell"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/apply"

@@ -8,10 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/internal/x/xslices"
 )
 

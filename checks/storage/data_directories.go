@@ -8,10 +8,9 @@ import (
 	"strings"
 	"syscall"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )

@@ -7,9 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/symlinks"
 )
 
 // identifyDevices returns the canonical names of two devices. atBoot is the device that the mount entry configures, and

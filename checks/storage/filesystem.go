@@ -12,9 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/platform"
 )
 

@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/platform/text"
 )
 

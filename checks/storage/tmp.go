@@ -4,11 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/symlinks"
 )
 
 // tmpMountData describes the mount that holds /tmp. Only its current state matters, because the playbooks do not reboot.

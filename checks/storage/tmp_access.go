@@ -11,11 +11,10 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/cite"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"

@@ -10,9 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/read/symlinks"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/symlinks"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )

@@ -13,12 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/read/logtail"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/words/logline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
