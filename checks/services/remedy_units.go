@@ -133,36 +133,34 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 // zmcontrolRemedy returns the steps that start a service which zmcontrol runs. They are the same for programs that were
 // simply stopped, so that those share an entry.
 func (n *nodeServices) zmcontrolRemedy(service serviceStatus) checks.Remedy {
-	showLogs := func(files ...string) shell.Command {
-		tail := shell.Commandf("tail -n 50 %s", files)
-		if data, _ := n.units.Data(); data.HasRunTemplates {
-			return shell.Lines(tail, shell.Commandf("journalctl -u 'carbonio-run-*' -n 50"))
-		}
-		return tail
-	}
-
 	// zmcontrol does not record whether a program has failed, and a JVM or MariaDB may do so without a fatal line.
 	mayHaveFailed := n.wouldFailAgain(service) || service.Output != "" || service.Program == programs.MariaDB
 
+	files := []string{programs.MailLog}
+	if own := logFilesOf(service.Program); mayHaveFailed && len(own) > 0 {
+		files = own
+	}
+	showLogs := shell.Commandf("tail -n 50 %s", files)
+	if data, _ := n.units.Data(); data.HasRunTemplates {
+		showLogs = shell.Lines(showLogs, shell.Commandf("journalctl -u 'carbonio-run-*' -n 50"))
+	}
+
 	known := n.occupiedPortsRemedy(service).Then(service.deniedFileRemedy())
 	if len(known) > 0 || !mayHaveFailed {
-		return known.Then(service.templateRemedy(), zmcontrolStartRemedy).InspectHere("%s", showLogs(programs.MailLog))
+		return known.Then(service.templateRemedy(), zmcontrolStartRemedy).InspectHere("%s", showLogs)
 	}
 	return checks.Fixf("Look for an error in the log of %s, and correct the cause if it is still current.", service.Unit).
-		InspectHere("%s", showLogs(logFilesOf(service.Program)...)).
+		InspectHere("%s", showLogs).
 		Then(service.templateRemedy(), zmcontrolStartRemedy)
 }
 
 // logFilesOf returns the files in which a program may have left the reason for its end.
 func logFilesOf(program *programs.Program) []string {
 	files := xslices.Map(program.Logs, func(log programs.Log) string { return log.Path })
-	switch {
-	case program.Output != "":
-		return xslices.AppendMissing(files, program.Output)
-	case len(files) == 0:
-		return []string{programs.MailLog}
+	if program.Output == "" {
+		return files
 	}
-	return files
+	return xslices.AppendMissing(files, program.Output)
 }
 
 // templateRemedy returns the sentence that leads from a generated file in the service's errors to its template, or nil.
