@@ -3,6 +3,7 @@ package runstate
 // This file finds the state of the programs that zmcontrol starts, on systems where they have no units.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"carbonio-check/checks"
@@ -80,31 +82,55 @@ func FindRunning(ctx context.Context, host checks.Host) ([]*programs.Program, er
 	var running []*programs.Program
 	for _, listed := range processes {
 		executable, err := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", listed.PID))
-		candidate := process{listed, host, strings.TrimSuffix(executable, " (deleted)")}
-		if errors.Is(err, fs.ErrPermission) && slices.ContainsFunc(programs.MailServices, candidate.hasNameOf) {
-			return nil, err
+		candidate := process{listed, host, strings.TrimSuffix(executable, " (deleted)"), unlessEnded(err)}
+
+		for _, program := range programs.MailServices {
+			runs, err := candidate.runs(program)
+			if err != nil {
+				return nil, err
+			}
+			if runs {
+				running = xslices.AppendMissing(running, program)
+			}
 		}
-		running = xslices.AppendMissing(running, xslices.Filter(programs.MailServices, candidate.runs)...)
 	}
 	return running, ctx.Err()
+}
+
+// unlessEnded returns the error from a process's file, unless it only shows that the process has ended.
+func unlessEnded(err error) error {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
+		return nil
+	}
+	return err
 }
 
 // A process has no executable if it has ended, or belongs to the kernel.
 type process struct {
 	checks.Process
-	host       checks.Host
-	executable string
+	host          checks.Host
+	executable    string
+	executableErr error
 }
 
-func (p process) runs(program *programs.Program) bool {
-	if program.PerlScript != "" {
-		return strings.HasPrefix(path.Base(p.executable), "perl") && strings.HasPrefix(p.readScript(), program.PerlScript)
+// runs reports whether the process is one of the program's. It returns an error if that may be so, but cannot be read.
+func (p process) runs(program *programs.Program) (bool, error) {
+	mayBePerl := p.executableErr != nil || strings.HasPrefix(path.Base(p.executable), "perl")
+
+	switch {
+	case program.PerlScript != "" && mayBePerl:
+		arguments, err := p.readArguments()
+		if !strings.HasPrefix(findScript(arguments), program.PerlScript) {
+			return false, err
+		}
+		return true, p.executableErr
+	case !slices.Contains(program.Processes, p.Name) || !p.hasCarboniosExecutable() && p.executableErr == nil:
+		return false, nil
+	case p.Name == "java":
+		arguments, err := p.readArguments()
+		return slices.Contains(arguments, program.JavaArgument), cmp.Or(err, p.executableErr)
 	}
-	return p.hasNameOf(program) && p.hasCarboniosExecutable() && (p.Name != "java" || slices.Contains(p.readArguments(), program.JavaArgument))
-}
-
-func (p process) hasNameOf(program *programs.Program) bool {
-	return slices.Contains(program.Processes, p.Name)
+	return true, p.executableErr
 }
 
 // hasCarboniosExecutable allows for links, which the kernel has resolved.
@@ -117,14 +143,14 @@ func (p process) hasCarboniosExecutable() bool {
 }
 
 // readArguments returns the command line, which may hold passwords, and so must not leave this file.
-func (p process) readArguments() []string {
-	commandLine, _ := p.host.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID)) // The process may have ended.
-	return strings.Split(commandLine, "\x00")
+func (p process) readArguments() ([]string, error) {
+	commandLine, err := p.host.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
+	return strings.Split(commandLine, "\x00"), unlessEnded(err)
 }
 
-// readScript returns the script that Perl runs, or the title with which that script has replaced the command line.
-func (p process) readScript() string {
-	for _, argument := range p.readArguments() {
+// findScript returns the script that Perl runs, or the title with which that script has replaced the command line.
+func findScript(arguments []string) string {
+	for _, argument := range arguments {
 		if !strings.HasPrefix(path.Base(argument), "perl") && !strings.HasPrefix(argument, "-") {
 			return argument
 		}
