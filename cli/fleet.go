@@ -12,7 +12,6 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/help"
-	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
@@ -87,7 +86,7 @@ func checkFleet(
 	if reportOpts.HasFormat("script") {
 		return app.UsageError{Err: report.ErrSeveralNodes}
 	}
-	reportOpts.Timer = notify.FleetTimer
+	reportOpts.IsFleet = true
 
 	var err error
 	if opts.Probes.InventoryPaths, err = observe.NameListedHosts(opts.Probes.InventoryPaths); err != nil {

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -68,7 +69,7 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 		writeOverview(page, cmd, suite)
 	case selection.IsAll():
 		page.Command(cmd)
-	case expanded.OnlyOutages:
+	case expanded.Kind == runkind.Outages:
 		page.Prose("Usage: carbonio-check outages [flags]")
 		page.Prose(outagesHelp)
 		writeSubjectHelp(page, suite, selection)

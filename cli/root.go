@@ -13,7 +13,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/help"
-	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
@@ -145,9 +144,7 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 	opts.report.Invocation.Servers = strings.Join(opts.probes.Servers, ",")
-	if opts.probes.OnlyOutages {
-		opts.report.Timer = notify.OutagesTimer
-	}
+	opts.report.Kind = opts.probes.Kind
 
 	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
 		opts.probes.Deadline, opts.probes.RoundTrips = timeLimit, roundTrips

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -31,7 +32,7 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		Told:     current.Run.Started,
 		Measured: collectMeasurements(current),
 
-		OnlyOutages: rules.OnlyHarm,
+		OnlyOutages: rules.Kind == runkind.Outages,
 	}
 
 	c := comparison{
@@ -50,13 +51,13 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 	next.Overload, overloadChanges = c.takeOverload(r.Overload)
 
 	for _, update := range c.updates {
-		if rules.OnlyHarm {
+		if rules.Kind == runkind.Outages {
 			c.applyIfHarmful(update)
 		} else {
 			c.apply(update)
 		}
 	}
-	if rules.ByIncident || rules.OnlyHarm {
+	if rules.ByIncident || rules.Kind == runkind.Outages {
 		c.reportByIncident()
 	}
 

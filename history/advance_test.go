@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
@@ -255,8 +256,11 @@ func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 			}
 
 			rules := usualRules
-			rules.ByIncident, rules.OnlyHarm = true, unicode.ToLower(symbol) == 'f'
-			result := reportOfOutage(now, !rules.OnlyHarm, map[bool]rune{true: 'o', false: '.'}[unicode.IsUpper(symbol)])
+			rules.ByIncident = true
+			if unicode.ToLower(symbol) == 'f' {
+				rules.Kind = runkind.Outages
+			}
+			result := reportOfOutage(now, rules.Kind != runkind.Outages, map[bool]rune{true: 'o', false: '.'}[unicode.IsUpper(symbol)])
 
 			var changes []report.Change
 			if last, changes = last.AdvanceBy(result, rules); len(changes) > 0 {
@@ -270,7 +274,7 @@ func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 // Only the first run after an upgrade recognizes a fault that the earlier release has reported under another name.
 func TestTheFiveMinuteRunStoresTheNewNameOfAKnownOutage(t *testing.T) {
 	rules := usualRules
-	rules.OnlyHarm = true
+	rules.Kind = runkind.Outages
 
 	last, _ := Run{}.AdvanceBy(reportOfOutage(firstNight, false, 'o'), rules)
 	require.Len(t, last.Problems, 1)

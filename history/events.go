@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/custom"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/report"
 )
 
@@ -42,7 +43,7 @@ func nameEnd(problem *Problem, difference report.ChangeKind) event {
 }
 
 func (c comparison) nameMissingCheck(problem *Problem) event {
-	isLeftOut := !c.hasRun[problem.Check] || c.rules.OnlyHarm
+	isLeftOut := !c.hasRun[problem.Check] || c.rules.Kind == runkind.Outages
 
 	customName := custom.NameIn(problem.Check, problem.Target)
 	if id := custom.ID(customName); customName != "" {
@@ -97,7 +98,7 @@ func (c comparison) recordFinding(update *problemUpdate, from state) event {
 	isSameRelease := stored.FingerprintVersion == current.FingerprintVersion // Another one may judge the same harm differently.
 	isMilder := isSameRelease && harmsMore(stored.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
 	doesMoreHarm := isSameRelease && harmsMore(current.News, stored.News)
-	if stored.wasFoundByOutagesRun() && !c.rules.OnlyHarm {
+	if stored.wasFoundByOutagesRun() && c.rules.Kind != runkind.Outages {
 		// A full run sees better who suffers. That is news only if it changes the first word of the subject for the worse.
 		doesMoreHarm = doesMoreHarm && current.News.Harm.Exceeds(stored.News.Harm)
 		isMilder = isMilder && !current.News.MayBeBehindBalancer
@@ -121,5 +122,5 @@ func (c comparison) recordFinding(update *problemUpdate, from state) event {
 // isOnlyReworded reports whether a problem may differ from the stored one although nothing has happened. A run of the
 // five-minute timer sees less than a complete one, and releases up to 0.5.0 identified some events by other facts.
 func (c comparison) isOnlyReworded(stored *Problem, current report.Known) bool {
-	return c.rules.OnlyHarm || stored.hasOnlyAged(current) || current.News.IsEvent && !stored.News.AreKnown()
+	return c.rules.Kind == runkind.Outages || stored.hasOnlyAged(current) || current.News.IsEvent && !stored.News.AreKnown()
 }

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -16,12 +17,12 @@ import (
 func (c comparison) reportByIncident() {
 	for _, update := range c.updates {
 		isFirstWord := update.current != nil && (!update.stored.isActive() || update.stored.Course.IsUntold)
-		if c.rules.OnlyHarm && update.isShown() && isFirstWord {
+		if c.rules.Kind == runkind.Outages && update.isShown() && isFirstWord {
 			c.attachToUnseenCause(update)
 		}
 	}
 	c.attachToNewCauses()
-	if c.rules.OnlyHarm {
+	if c.rules.Kind == runkind.Outages {
 		c.attachToKnownOutages()
 	}
 	c.postponeAftermath()

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/report"
 )
 
@@ -52,7 +53,7 @@ func (c comparison) takeOverload(previous news.Overload) (news.Overload, []repor
 		next.Since = now
 	}
 	isDue := next.Told.After(now) || news.IsDue(next.Told, now, overloadInterval)
-	if c.rules.OnlyHarm {
+	if c.rules.Kind == runkind.Outages {
 		isDue = now.Sub(next.Told).Abs() >= overloadInterval && news.IsDue(next.Since, now, overloadPatience)
 	}
 	if !isDue {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -44,8 +45,8 @@ func (r *reader) read(t *testing.T, result report.Report, rules news.Rules, trut
 		r.belief = told
 	}
 
-	isOutOfSight := rules.OnlyHarm && truth != 'o' && !r.knowsSymptom
-	r.knowsSymptom = r.belief == 'o' && (r.knowsSymptom || rules.OnlyHarm && truth == 'o')
+	isOutOfSight := rules.Kind == runkind.Outages && truth != 'o' && !r.knowsSymptom
+	r.knowsSymptom = r.belief == 'o' && (r.knowsSymptom || rules.Kind == runkind.Outages && truth == 'o')
 	if truth != 'b' && r.belief != 'f' && !isOutOfSight {
 		require.Equal(t, truth == 'o', r.belief == 'o', "%s is misled: %s", r.name, story)
 	}
@@ -75,7 +76,10 @@ func TestNoReaderIsMisledOrHearsAnythingTwice(t *testing.T) {
 				continue
 			}
 
-			rules.ByIncident, rules.OnlyHarm = true, run == "outages"
+			rules.ByIncident = true
+			if run == "outages" {
+				rules.Kind = runkind.Outages
+			}
 			ann.read(t, result, rules, truth, true, story)
 			bob.read(t, result, rules, truth, reachesBob, story)
 		}
@@ -89,7 +93,7 @@ func TestTheFiveMinuteRunTellsOfALastingOverloadOnceADay(t *testing.T) {
 		symbol := map[bool]rune{true: '.', false: 'b'}[elapsed == 25*time.Minute || elapsed == 2*time.Hour]
 
 		var changes []report.Change
-		if last, changes = last.AdvanceBy(reportOfOutage(firstNight.Add(elapsed), false, symbol), news.Rules{OnlyHarm: true}); len(changes) > 0 {
+		if last, changes = last.AdvanceBy(reportOfOutage(firstNight.Add(elapsed), false, symbol), news.Rules{Kind: runkind.Outages}); len(changes) > 0 {
 			told = append(told, elapsed)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -24,7 +24,7 @@ type factLine struct {
 }
 
 // isOutagesRun reports whether the run asks only whether something is down. Its report has no facts.
-func (r Report) isOutagesRun() bool { return outages.IsSelectedBy(r.Run.Asked) }
+func (r Report) isOutagesRun() bool { return r.Run.Kind == runkind.Outages }
 
 // factLines returns a line for each subject that has facts, or no tick.
 func (r Report) factLines() []factLine {

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -78,6 +79,8 @@ type RunInfo struct {
 	Asked       []string         `json:"asked,omitempty"`     // the requested modules and checks; empty means all
 	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
+	// Kind is absent from the reports of releases up to 0.8.0; [Read] fills it in.
+	Kind runkind.Kind `json:"kind,omitempty"`
 	// HasOnlyNames is set if Inventories holds a list of host names, which states no roles.
 	HasOnlyNames bool `json:"-"`
 	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.

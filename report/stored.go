@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/diagnosis"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
@@ -34,6 +35,7 @@ func Read(name string, content []byte) (Report, error) {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
 
+	stored.Run.Kind = outages.KindOf(stored.Run.Kind, stored.Run.Asked)
 	stored.Findings = xslices.Map(document.Findings, storedResult.upgrade)
 	markSelfReportedProblems(stored.Findings)
 

@@ -63,10 +63,7 @@ func describePartialRun(report Report, maxNames int) string {
 func (r Report) typedNames() []string {
 	names := r.Run.Asked
 	if r.isOutagesRun() {
-		isAdditional := func(name string) bool {
-			return !slices.Contains(outages.Checks(), name) && !outages.IsClusterCheck(name)
-		}
-		names = append([]string{"outages"}, xslices.Filter(names, isAdditional)...)
+		names = append([]string{"outages"}, slices.DeleteFunc(slices.Clone(names), outages.IsStandardCheck)...)
 	}
 
 	isImplicit := map[string]bool{}

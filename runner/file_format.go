@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/platform"
 )
 
@@ -31,6 +32,8 @@ type FileHeader struct {
 	With    []string     `json:"with,omitempty"`    // the checks on which the requested checks depend
 	Skipped []string     `json:"skipped,omitempty"` // the modules and checks that were excluded
 	Scope   checks.Scope `json:"scope"`             // the run's scope; the topology has its own line in the file
+	// Kind is absent from the files of releases up to 0.8.0.
+	Kind runkind.Kind `json:"kind,omitempty"`
 	// Looks lists each probe that was planned, as its module and kind, such as "network.port".
 	Looks []string `json:"looks"`
 	// Settings holds the settings that the user changed on this node, by key. They serve only to report differences.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/platform"
 )
 
@@ -86,7 +87,7 @@ func (h FileHeader) selection() Selection {
 		}
 	}
 
-	selection := Selection{requested: h.Asked, dependencies: h.With, skipped: h.Skipped}
+	selection := Selection{requested: h.Asked, dependencies: h.With, skipped: h.Skipped, kind: outages.KindOf(h.Kind, h.Asked)}
 	selection.runsAnywhere = selection.HasOnlyModules(offPlatformModuleNames...)
 	return selection
 }

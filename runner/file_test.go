@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -68,7 +69,7 @@ func readAndMerge(t testing.TB, text string) MergedRun {
 
 func TestObservationsFileRoundTrip(t *testing.T) {
 	node := newNodeRun("n1")
-	node.Asked = Selection{requested: []string{"m"}, dependencies: []string{"n.a"}}
+	node.Asked = Selection{requested: []string{"m"}, dependencies: []string{"n.a"}}.WithKind(runkind.Outages)
 	node.Settings = map[string]json.RawMessage{"policy.mtu": json.RawMessage("9000")}
 	got := readFile(t, writeFile(t, node, newNodeRun("n2")))
 

@@ -23,6 +23,7 @@ func WriteObservations(w io.Writer, run Node) error {
 		With:     run.Asked.dependencies,
 		Skipped:  run.Asked.skipped,
 		Scope:    run.Scope,
+		Kind:     run.Asked.Kind(),
 		Looks:    slices.Sorted(maps.Keys(run.Planned)),
 		Settings: run.Settings,
 	}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -21,6 +23,7 @@ type Selection struct {
 	retried      []string // during a retry, the IDs of the only checks whose probes run
 	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
 	guards       guardMode
+	kind         runkind.Kind
 }
 
 // AllChecksKeyword is the name that selects every module on the command line.
@@ -50,7 +53,7 @@ func (s Selection) withConsulted(suite checks.Suite) Selection {
 // withLeaderCheck completes a run of "outages". Releases up to 0.7.0 observed Consul's leader on every node, but selected its
 // check only on the servers.
 func (s Selection) withLeaderCheck() Selection {
-	if outages.IsSelectedBy(s.requested) {
+	if s.kind == runkind.Outages {
 		s.implied = append(slices.Clip(s.implied), outages.LeaderCheck)
 	}
 	return s
@@ -97,6 +100,15 @@ func (s Selection) Without(excluded Selection) Selection {
 	s.skipped = sortedUnion(s.skipped, excluded.requested)
 	return s
 }
+
+// WithKind returns the selection for a run of the given kind.
+func (s Selection) WithKind(kind runkind.Kind) Selection {
+	s.kind = kind
+	return s
+}
+
+// Kind returns the kind of the run.
+func (s Selection) Kind() runkind.Kind { return cmp.Or(s.kind, runkind.Checks) }
 
 // RequestedNames returns the modules and checks that the user named. It returns none if everything is selected.
 func (s Selection) RequestedNames() []string { return s.requested }
@@ -147,12 +159,16 @@ func (s Selection) union(other Selection) Selection {
 		return Selection{skipped: skipped}
 	}
 
-	return Selection{
+	merged := Selection{
 		requested:    sortedUnion(s.requested, other.requested),
 		dependencies: sortedUnion(s.dependencies, other.dependencies),
 		skipped:      skipped,
 		runsAnywhere: s.runsAnywhere && other.runsAnywhere,
 	}
+	if s.kind == other.kind {
+		merged.kind = s.kind
+	}
+	return merged
 }
 
 // namesIncludeCheck reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 	"carbonio-check/subjects"
@@ -31,7 +32,7 @@ func (fixedCollector) CombineRemedies([]checks.Finding) []checks.Finding { retur
 func (fixedCollector) IsReported(checks.Finding) bool                    { return true }
 func (fixedCollector) IsSkipped(string) bool                             { return false }
 func (fixedCollector) IsAll() bool                                       { return true }
-func (fixedCollector) RequestedNames() []string                          { return nil }
+func (fixedCollector) Kind() runkind.Kind                                { return runkind.Checks }
 func (fixedCollector) Has(string) bool                                   { return true }
 
 // newDiagnosis returns the diagnosis of an installed platform with two MTAs, proxies and mailstores, before the first

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -16,7 +17,7 @@ import (
 // skipHarmlessProblems turns the problems of some checks into skips in a run of "outages", unless they affect a service or
 // explain another problem.
 func (d *diagnosis) skipHarmlessProblems() {
-	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
+	if d.Selection.Kind() != runkind.Outages {
 		return
 	}
 
@@ -48,7 +49,7 @@ func (d *diagnosis) skipHarmlessProblems() {
 }
 
 func (d *diagnosis) skipNamesBehindBalancer() {
-	if outages.IsSelectedBy(d.Selection.RequestedNames()) {
+	if d.Selection.Kind() == runkind.Outages {
 		availability.LeaveNamesToFullRun(d.Scope, judged.Findings(d.Outputs))
 	}
 }
@@ -64,7 +65,7 @@ func showsHurtUsers(finding *checks.Finding) bool {
 // skipLesserClusterProblems leaves, in a run of "outages", only a stopped or split cluster, a failure that hurts users, and the
 // failures behind those. It also leaves a member that is starting, if that explains a failure of another check.
 func (d *diagnosis) skipLesserClusterProblems() {
-	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
+	if d.Selection.Kind() != runkind.Outages {
 		return
 	}
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -19,7 +20,7 @@ import (
 
 // skipLostStandbys turns those signs into skips, unless they affect a service or belong to another problem.
 func (d *diagnosis) skipLostStandbys() {
-	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
+	if d.Selection.Kind() != runkind.Outages {
 		return
 	}
 

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -84,7 +84,7 @@ func TestCompletedStartIsReportedOnlyIfNothingElseExplainsConsul(t *testing.T) {
 
 type outagesSelection struct{ fixedCollector }
 
-func (outagesSelection) RequestedNames() []string { return outages.Checks() }
+func (outagesSelection) Kind() runkind.Kind { return runkind.Outages }
 
 func TestOutagesKeepsAStartingMemberOnlyToExplainAFailure(t *testing.T) {
 	patroni := newFinding(checks.Unknown, "postgres.service")

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
@@ -44,7 +45,7 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 		return nil, err
 	}
 	// Only a run that remembers a refused password may log in every few minutes.
-	if opts.OnlyOutages && opts.RoundTrips != nil {
+	if opts.Kind == runkind.Outages && opts.RoundTrips != nil {
 		names = append(slices.Clip(names), checkid.AccessRoundTrip)
 	}
 	selection, err := SelectChecks(env.Suite, names, opts.Skip)
@@ -69,7 +70,7 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 		return nil, err
 	}
 
-	if opts.OnlyOutages {
+	if opts.Kind == runkind.Outages {
 		// Only the scope tells which clusters the node belongs to.
 		if selection, err = SelectChecks(env.Suite, slices.Concat(names, outages.ClusterChecks(scope)), opts.Skip); err != nil {
 			return nil, err
@@ -77,7 +78,7 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	}
 
 	return &Observer{
-		Selection:    config.WithoutSkipped(env.Suite, scope, selection),
+		Selection:    config.WithoutSkipped(env.Suite, scope, selection).WithKind(opts.Kind),
 		env:          env,
 		opts:         opts,
 		scope:        scope,

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -52,8 +53,8 @@ type Options struct {
 	// NoDiscovery limits a run without an inventory to this node's packages and /etc/hosts.
 	NoDiscovery bool
 
-	// OnlyOutages is set by the name "outages". The run then starts no JVM, and contacts no outside host.
-	OnlyOutages bool
+	// Kind is empty, except for the name "outages".
+	Kind runkind.Kind
 	// Skip lists the checks and modules to leave out.
 	Skip []string
 	// Timeout limits the duration of one probe.

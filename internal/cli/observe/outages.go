@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 )
 
 // OutagesKeyword is the name that selects the checks for a run every few minutes.
@@ -24,6 +25,6 @@ func ExpandOutages(opts Options, names []string) (Options, []string) {
 		return opts, names
 	}
 
-	opts.OnlyOutages = true
+	opts.Kind = runkind.Outages
 	return opts, outages.Checks()
 }

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -38,7 +39,7 @@ func TestOnlyAStoppedOrSplitClusterFailsOutages(t *testing.T) {
 	var failing strings.Builder
 	for _, module := range []*checks.Module{kafka.Module, mesh.Module, postgres.Module, zookeeper.Module} {
 		for _, recorded := range checkstest.ReadCases(t, module, "../../../checks/"+module.Name+"/testdata") {
-			judgement := runner.Judge(suite, runner.MergedRun{Scope: recorded.Scope, Observations: recorded.Seen, Asked: selection})
+			judgement := runner.Judge(suite, runner.MergedRun{Scope: recorded.Scope, Observations: recorded.Seen, Asked: selection.WithKind(runkind.Outages)})
 
 			problems := xslices.Filter(judgement.Findings, func(finding checks.Finding) bool {
 				status := judged.OwnStatus(&finding)

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/installation"
@@ -63,7 +64,7 @@ func BuildScope(
 	if env.DebugRedactor != nil {
 		host = env.DebugRedactor.WatchHost(host)
 	}
-	if opts.OnlyOutages {
+	if opts.Kind == runkind.Outages {
 		host = confine.Commands(host)
 	}
 
@@ -72,7 +73,7 @@ func BuildScope(
 		return checks.Scope{}, host, err
 	}
 
-	if opts.OnlyOutages {
+	if opts.Kind == runkind.Outages {
 		if scope.Self().Phase != checks.Health {
 			return checks.Scope{}, host, errOutagesBeforeInstallation
 		}

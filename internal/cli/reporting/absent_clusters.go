@@ -7,19 +7,19 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/checkid"
-	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/runner"
 )
 
 // listAbsentClusters returns the clusters that the user has named, but for which the inventory has no host. A gate would
 // otherwise pass without a word about them.
 func listAbsentClusters(record runner.MergedRun, judgement runner.Judgement) []preinstall.Omission {
-	requested := record.Asked.RequestedNames()
-	if outages.IsSelectedBy(requested) {
+	if record.Asked.Kind() == runkind.Outages {
 		return nil // That command names the checks of all clusters, whichever the platform has.
 	}
 
+	requested := record.Asked.RequestedNames()
 	var omissions []preinstall.Omission
 	for _, named := range remote.Clusters {
 		isInSubject := func(name string) bool { return checkid.SubjectOf(name) == named.Subject }

@@ -78,6 +78,7 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 		Discovery:   report.NewDiscoveryInfo(scope.Topology),
 		Config:      configPaths,
 		Vantages:    scope.Vantages,
+		Kind:        record.Asked.Kind(),
 		Asked:       record.Asked.RequestedNames(),
 		Skipped:     record.Asked.SkippedNames(),
 		Notes:       slices.Concat(record.Notes, scope.Notes, record.UnknownMaintenanceNodeNotes()),

@@ -86,7 +86,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 	n.deliver(ctx, deliveries)
 	for _, delivery := range deliveries {
 		if delivery.Err == nil {
-			notices = append(notices, notice{Receiver: delivery.Channel.ID, Timer: n.opts.Timer, Sent: time.Now()})
+			notices = append(notices, notice{Receiver: delivery.Channel.ID, Timer: n.opts.timer(), Sent: time.Now()})
 		}
 	}
 	n.writeNotices(notices)

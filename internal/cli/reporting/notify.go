@@ -151,7 +151,7 @@ func (n notifier) sendNews(ctx context.Context, updates []*channelUpdate, result
 }
 
 func (n notifier) sendHeartbeat(ctx context.Context) bool {
-	channels := n.config.Heartbeat.Of(n.opts.Timer).Channels(n.config.ReadSecret)
+	channels := n.config.Heartbeat.Of(n.opts.timer()).Channels(n.config.ReadSecret)
 	return n.deliver(ctx, xslices.Map(channels, func(channel notify.Channel) *notify.Delivery { return &notify.Delivery{Channel: channel} }))
 }
 

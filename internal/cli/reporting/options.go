@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/report"
 )
 
@@ -66,8 +67,10 @@ type Options struct {
 	RemindAfter time.Duration
 	// RemindOfOutageAfter takes its place for an outage.
 	RemindOfOutageAfter time.Duration
-	// Timer is the timer whose command this is, also if it runs by hand.
-	Timer notify.Timer
+	// Kind is that of the command, which takes a lock and may fail before it has a report.
+	Kind runkind.Kind
+	// IsFleet is set for the command "fleet".
+	IsFleet bool
 
 	// Invocation describes the command line. Its machine also identifies the node in the stored state, so that a renamed
 	// node is still compared with its earlier runs.
@@ -78,10 +81,21 @@ type Options struct {
 const Daily = 24 * time.Hour
 
 // isOutagesRun reports whether this is the five-minute run, which reports only what users suffer from.
-func (o Options) isOutagesRun() bool { return o.Timer == notify.OutagesTimer }
+func (o Options) isOutagesRun() bool { return o.Kind == runkind.Outages }
+
+// timer returns the timer whose command this is, also if it runs by hand.
+func (o Options) timer() notify.Timer {
+	switch {
+	case o.isOutagesRun():
+		return notify.OutagesTimer
+	case o.IsFleet:
+		return notify.FleetTimer
+	}
+	return notify.NodeTimer
+}
 
 func (o Options) rules() news.Rules {
-	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, OnlyHarm: o.isOutagesRun()}
+	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, Kind: o.Kind}
 }
 
 // Validate returns an error if an option is invalid or contradicts another.

@@ -33,6 +33,7 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -317,10 +318,10 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	var stdout, stderr strings.Builder
 	env, opts := s.env, s.opts
 	env.Stdout, env.Stderr = &stdout, &stderr
-	opts.Timer = timer
+	opts.IsFleet = timer == notify.FleetTimer
 	selection := runner.AllChecksKeyword
 	if timer == notify.OutagesTimer {
-		selection = observe.OutagesKeyword
+		selection, opts.Kind = observe.OutagesKeyword, runkind.Outages
 	}
 	configPaths := []string{filepath.Join(s.dir, "config.yaml")}
 

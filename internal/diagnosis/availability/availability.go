@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/checkid"
-	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -40,7 +40,7 @@ type Status struct {
 type Selection interface {
 	IsAll() bool
 	Has(checkID string) bool
-	RequestedNames() []string
+	Kind() runkind.Kind
 }
 
 // Conclude returns the state of each service, or nil before the installation. A run of only some checks, other than
@@ -50,7 +50,7 @@ func Conclude(scope checks.Scope, g *graph.Graph, selection Selection, worst map
 		return nil
 	}
 
-	showsAll := selection.IsAll() || outages.IsSelectedBy(selection.RequestedNames())
+	showsAll := selection.IsAll() || selection.Kind() == runkind.Outages
 
 	var statuses []Status
 	for _, service := range userservice.All {

@@ -1,7 +1,6 @@
 package availability
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -52,9 +52,9 @@ func newFinding(status checks.Status, ref checks.FindingRef, effects ...userserv
 // A selection holds the IDs of the selected checks. An empty one selects all.
 type selection map[string]bool
 
-func (s selection) IsAll() bool              { return len(s) == 0 }
-func (s selection) RequestedNames() []string { return slices.Collect(maps.Keys(s)) }
-func (s selection) Has(checkID string) bool  { return s.IsAll() || s[checkID] }
+func (s selection) IsAll() bool             { return len(s) == 0 }
+func (s selection) Kind() runkind.Kind      { return runkind.Checks }
+func (s selection) Has(checkID string) bool { return s.IsAll() || s[checkID] }
 
 func describe(scope checks.Scope, findings []checks.Finding, selected selection) map[userservice.Service]string {
 	all := xslices.Pointers(findings)

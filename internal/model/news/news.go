@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -147,8 +148,9 @@ type Rules struct {
 	RemindAfter, RemindOfOutageAfter time.Duration
 	// ByIncident leaves out the changes of secondary problems, unless their incident has news too.
 	ByIncident bool
-	// OnlyHarm reports only the start, the lasting and the end of a [Harm], or of a possible one. It leaves all other news to a later run.
-	OnlyHarm bool
+	// Kind is that of the reader's timer. For "outages", only the start, the lasting and the end of a [Harm], or of a possible
+	// one, are news. All else is left to a later run.
+	Kind runkind.Kind
 }
 
 // IsDue reports whether it is time to repeat a message. That may be up to an hour early, because the daily timer's delay

@@ -9,11 +9,12 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 )
 
-// coreChecks report all of their problems, except for the loss of a standby. Stored runs are recognized by this list, so it
-// must not grow.
+// coreChecks report all of their problems, except for the loss of a standby. The runs of earlier releases are recognized by
+// this list, so it must not grow.
 var coreChecks = []string{
 	checks.ServicesUnitsID, checks.ServicesPortsID, checkid.ServicesHealth,
 
@@ -40,9 +41,20 @@ var furtherChecks = []string{
 // Checks returns the IDs of the checks.
 func Checks() []string { return slices.Concat(coreChecks, furtherChecks, []string{LeaderCheck}) }
 
-// IsSelectedBy reports whether the names that a run was given are those of "outages".
-func IsSelectedBy(names []string) bool {
-	return xslices.All(coreChecks, func(id string) bool { return slices.Contains(names, id) })
+// KindOf returns the kind of a stored run. Releases up to 0.8.0 stored only the names, which "outages" had filled in.
+func KindOf(stored runkind.Kind, names []string) runkind.Kind {
+	hasCoreChecks := xslices.All(coreChecks, func(id string) bool { return slices.Contains(names, id) })
+	hasNoOthers := xslices.All(names, func(name string) bool { return IsStandardCheck(name) || name == checkid.AccessRoundTrip })
+
+	if stored == runkind.Outages || stored == "" && hasCoreChecks && hasNoOthers {
+		return runkind.Outages
+	}
+	return runkind.Checks
+}
+
+// IsStandardCheck reports whether "outages" selects a check on some node, whatever the configuration.
+func IsStandardCheck(checkID string) bool {
+	return slices.Contains(Checks(), checkID) || IsClusterCheck(checkID)
 }
 
 // ReportsOnlyHarm reports whether "outages" leaves out those problems of a check that neither affect a service nor
