@@ -31,7 +31,7 @@ func judgeBenchmark(scope checks.Scope, result benchmarkResult) []checks.Finding
 		case data.Locked:
 			findings = append(findings, check.Skip(result, target, "%s", data.RunErr))
 		case data.RunErr != "":
-			findings = append(findings, check.Unknown(result, target, "the benchmark could not run because %s", wordError(data.RunErr)).
+			findings = append(findings, check.Unknown(result, target, "the benchmark could not run because %s", wordError(data.RunErr, data.Request)).
 				CausedBy(clockSkewCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
 		case data.Result == nil:
 			findings = append(findings, check.UnknownFromProbe(result, target))

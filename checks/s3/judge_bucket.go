@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -58,7 +59,7 @@ func (b bucketResult) judgeWhenNoRequestSent() []checks.Finding {
 		case b.OpenErr == "":
 			return check.UnknownFromProbe(b, target)
 		case check == credentialsCheck:
-			return check.CouldNotCheck(b, target, "%s", wordError(b.OpenErr))
+			return check.CouldNotCheck(b, target, "%s", errortext.Clause(b.OpenErr))
 		}
 		return check.Skip(b, target, "the bucket was not checked: %s", b.OpenErr)
 	})
@@ -72,8 +73,8 @@ func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted) {
 		causes := []checks.FindingRef{permissionsCheck.Ref(target), bucketCheck.Ref(target)}
 		return []checks.Finding{
-			regionCheck.Unknown(b, target, "no S3 request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
-			credentialsCheck.Unknown(b, target, "no S3 request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
+			regionCheck.Unknown(b, target, "no S3 request succeeded; %s", b.Steps[0].errorClause()).CausedBy(causes...),
+			credentialsCheck.Unknown(b, target, "no S3 request succeeded; %s", b.Steps[0].errorClause()).CausedBy(causes...),
 		}
 	}
 
@@ -140,7 +141,7 @@ func (b bucketResult) judgeFirstRequestRejected() []checks.Finding {
 		if check == cause.Check {
 			findings = append(findings, cause)
 		} else {
-			findings = append(findings, check.CouldNotCheck(b, target, "%s", wordError(first.Error)).CausedBy(possibleCauses...))
+			findings = append(findings, check.CouldNotCheck(b, target, "%s", first.errorClause()).CausedBy(possibleCauses...))
 		}
 	}
 	return findings
@@ -252,7 +253,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 		return b.judgeServerErrors(failed)
 	}
 	if !slices.ContainsFunc(b.Steps, stepOutcome.succeeded) {
-		return bucketCheck.CouldNotCheck(b, target, "%s", wordError(b.Steps[0].Error)).CausedBy(permissionsCheck.Ref(target))
+		return bucketCheck.CouldNotCheck(b, target, "%s", b.Steps[0].errorClause()).CausedBy(permissionsCheck.Ref(target))
 	}
 
 	if b.acceptsNoWrite() {

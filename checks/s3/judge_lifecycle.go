@@ -66,7 +66,7 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
 		return lifecycleCheck.Skip(b, target, "the bucket's lifecycle rules could not be read with these keys")
 	case !slices.ContainsFunc(b.Steps, stepOutcome.succeeded):
-		return lifecycleCheck.CouldNotCheck(b, target, "%s", wordError(b.Steps[0].Error)).CausedBy(permissionsCheck.Ref(target))
+		return lifecycleCheck.CouldNotCheck(b, target, "%s", b.Steps[0].errorClause()).CausedBy(permissionsCheck.Ref(target))
 	case len(harmless) > 0:
 		return lifecycleCheck.Pass(b.Proof().AcceptPartial(), target,
 			"the lifecycle rules do not affect mail").Got("%s", evidence)

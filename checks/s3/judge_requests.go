@@ -39,18 +39,18 @@ func (d bucketData) auditOperations() operationsAudit {
 		description := "ok"
 		switch {
 		case optional && (step.isUnsupported() || step.isServerError() || step.Mismatch != ""):
-			description = cmp.Or(step.Error, "different content was stored: "+step.Mismatch)
+			description = cmp.Or(step.errorWithoutOperation(), "different content was stored: "+step.Mismatch)
 			audit.unsupportedOptional = append(audit.unsupportedOptional, name)
 		case step.isUnsupported():
-			description = step.Error
+			description = step.errorWithoutOperation()
 			audit.refusals = append(audit.refusals, name)
 		case !ran || !step.succeeded():
-			description = cmp.Or(step.Error, "not tried")
+			description = cmp.Or(step.errorWithoutOperation(), "not tried")
 			if !optional {
 				audit.untested = append(audit.untested, name)
 			}
 		}
-		audit.lines = append(audit.lines, name+": "+withoutOperation(description))
+		audit.lines = append(audit.lines, name+": "+description)
 	}
 	return audit
 }
@@ -113,7 +113,7 @@ type permissionsAudit struct {
 	lines []string
 	// deniedActions holds the sorted policy actions that were denied, such as "s3:PutObject".
 	deniedActions []string
-	// firstDenial is the server's error for the first of them.
+	// firstDenial is the server's error for the first of them, as a clause.
 	firstDenial string
 	// untested names the steps whose outcome does not show whether they are allowed.
 	untested []string
@@ -143,12 +143,12 @@ func (d bucketData) auditPermissions() permissionsAudit {
 			description, conclusive = "unknown, because the test object was not written", false
 		case step.isAccessDenied():
 			description = "denied, because " + required.action + " is not allowed"
-			audit.firstDenial = cmp.Or(audit.firstDenial, step.Error)
+			audit.firstDenial = cmp.Or(audit.firstDenial, step.errorClause())
 			audit.deniedActions = append(audit.deniedActions, required.action)
 		case step.isUnsupported():
-			description, conclusive = "refused, because "+wordError(step.Error), false
+			description, conclusive = "refused, because "+step.errorClause(), false
 		case !step.succeeded() && !step.isNotFound():
-			description, conclusive = "unknown, because "+wordError(step.Error), false
+			description, conclusive = "unknown, because "+step.errorClause(), false
 		}
 
 		if !conclusive {
@@ -172,13 +172,13 @@ func (b bucketResult) judgePermissions(scope checks.Scope) checks.Finding {
 	switch {
 	case denied != "" && !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted):
 		// A console's port may deny everything too, and only the server's sentence tells the two apart.
-		finding = permissionsCheck.Fail(b, target, "every request to the bucket %s is denied; %s", target, wordError(audit.firstDenial)).
+		finding = permissionsCheck.Fail(b, target, "every request to the bucket %s is denied; %s", target, audit.firstDenial).
 			Want("permission for every action").
 			WithRemedy(b.temporaryKeysRemedy().Then(checks.Fixf("Make sure that the endpoint has the port of the S3 API, and not "+
 				"that of a console. If it has, allow %s on %s and %[2]s/*.", denied, arn)))
 	case denied != "":
 		finding = permissionsCheck.Fail(b, target, "the access keys for the bucket %s lack the %s; %s",
-			target, english.Named("permission", audit.deniedActions), wordError(audit.firstDenial)).
+			target, english.Named("permission", audit.deniedActions), audit.firstDenial).
 			Want("permission for every action").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
@@ -251,7 +251,7 @@ func (b bucketResult) judgeReadBack(
 	case !putRan:
 		return check.Unknown(b, target, "no test object was written")
 	case !put.succeeded():
-		return check.Unknown(b, target, "the test object could not be written to the bucket %s because %s", target, wordError(put.Error)).
+		return check.Unknown(b, target, "the test object could not be written to the bucket %s because %s", target, put.errorClause()).
 			CausedBy(operationsCheck.Ref(target))
 	case len(problems) > 0:
 		return check.Fail(b, target, "%s", failMessage).

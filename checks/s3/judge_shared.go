@@ -198,6 +198,7 @@ func groupLinkedMailstores(
 func describeMissingResults(expected []string, results []sharedBucketResult) []string {
 	var lines []string
 	for _, result := range results {
+		var request *requestError
 		reason := result.OpenErr
 		switch {
 		case result.ProbeError() != checks.ProbeError{}:
@@ -205,11 +206,11 @@ func describeMissingResults(expected []string, results []sharedBucketResult) []s
 		case len(result.Sample) == 0 && result.unsafeToWriteReason() != "":
 			reason = result.unsafeToWriteReason()
 		case result.Failed != nil:
-			reason = result.Failed.Error
+			reason, request = result.Failed.Error, result.Failed.Request
 		}
 
 		if reason != "" {
-			lines = append(lines, result.Vantage+" because "+wordError(reason))
+			lines = append(lines, result.Vantage+" because "+wordError(reason, request))
 		}
 	}
 

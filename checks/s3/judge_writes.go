@@ -42,7 +42,7 @@ func (b bucketResult) judgeFailedWrites() checks.Finding {
 	}
 
 	finding := bucketCheck.Fail(b, b.Target.Name, "the bucket %s can be read, but no write succeeded", b.Target.Name).
-		Got("%s", wordError(put.Error)).
+		Got("%s", put.errorClause()).
 		Want("success for every request").
 		WithRemedy(remedy).
 		Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage accepts no writes")).

@@ -22,6 +22,8 @@ type benchmarkData struct {
 	OpenErr string `json:"unopened,omitempty"`
 	// RunErr is the reason why the benchmark did not start.
 	RunErr string `json:"refused,omitempty"`
+	// Request is nil unless RunErr comes from a request.
+	Request *requestError `json:"request,omitempty"`
 	// Locked is set if the benchmark did not start because the bucket has object lock.
 	Locked bool            `json:"locked,omitempty"`
 	Result *s3bench.Result `json:"result,omitempty"`
@@ -36,7 +38,7 @@ func observeBenchmark(ctx context.Context, host checks.Host, target checks.Targe
 
 	result, err := s3bench.Run(ctx, client, s3bench.Config{DecideBy: &target.Ask.Limits}, nil)
 	if err != nil {
-		return benchmarkData{RunErr: err.Error(), Locked: errors.Is(err, s3bench.ErrObjectLock)}, ctx.Err()
+		return benchmarkData{RunErr: err.Error(), Request: newRequestError(err), Locked: errors.Is(err, s3bench.ErrObjectLock)}, ctx.Err()
 	}
 	return benchmarkData{Result: &result}, ctx.Err()
 }

@@ -92,6 +92,8 @@ var wrongRegionCodes = []string{
 type stepOutcome struct {
 	Name  string `json:"name"`
 	Error string `json:"error,omitempty"`
+	// Request is nil unless Error comes from a request.
+	Request *requestError `json:"request,omitempty"`
 	// Code is the S3 error code, such as "AccessDenied".
 	Code string `json:"code,omitempty"`
 	// Status is the HTTP status of an error response. It is 0 on success, and if there was no response.
@@ -117,6 +119,7 @@ func newStepOutcome(name string, err error) stepOutcome {
 	}
 
 	outcome.Error = err.Error()
+	outcome.Request = newRequestError(err)
 	if storeErr, ok := errors.AsType[*store.Error](err); ok {
 		outcome.Code = storeErr.CanonicalCode()
 		outcome.Status = storeErr.Status
@@ -130,6 +133,17 @@ func newStepOutcome(name string, err error) stepOutcome {
 }
 
 func (s stepOutcome) succeeded() bool { return s.Error == "" }
+
+// errorClause returns the step's error as a clause.
+func (s stepOutcome) errorClause() string { return wordError(s.Error, s.Request) }
+
+// errorWithoutOperation returns the step's error for a line that names the step already, or "".
+func (s stepOutcome) errorWithoutOperation() string {
+	if request := s.Request.orParsed(s.Error); request != nil {
+		return request.withoutOperation(s.Error)
+	}
+	return s.Error
+}
 
 // isAccessDenied reports whether a policy does not allow the step's action.
 func (s stepOutcome) isAccessDenied() bool {
