@@ -99,17 +99,17 @@ type Result struct {
 	exampleInventory string
 	// isOnNoCandidate holds the trait [mark.NoCandidate].
 	isOnNoCandidate bool
-	// isNotApplicable holds the trait [mark.NotApplicable].
-	isNotApplicable bool
+	// These hold the traits [mark.NotApplicable] and [mark.LacksSetting].
+	isNotApplicable, lacksSetting bool
 	// hasOmission is set if the result's check has left something unchecked that is named beside the verdict.
 	hasOmission bool
-	// hidesProblem holds the trait [mark.HidesProblem], and hiddenHeadline the problem's headline, if it has one.
-	hidesProblem   bool
-	hiddenHeadline string
+	// These hold the finding's [mark.Hidden], and the headline of that problem, if it has one.
+	hidesProblem, hidesFailure, showsNoOutage bool
+	hiddenHeadline                            string
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
 	sawNothing bool
-	// These hold the traits [mark.EndsProblem], [mark.ShowsNoOutage] and [mark.HidesFailure].
-	endsProblem, showsNoOutage, hidesFailure bool
+	// endsProblem holds the trait [mark.EndsProblem].
+	endsProblem bool
 	// successes is [mark.Set.Successes].
 	successes mark.Attempts
 	// declared is the finding of a problem or a consequence, without its evidence. Read it through the method
@@ -227,16 +227,17 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	result.screenSubject = finding.Marks.Subject()
 	result.exampleInventory = finding.Marks.ExampleInventory()
 	result.hasOmission = finding.Marks.Omission() != nil || finding.Marks.Has(mark.OtherNodeMayServe)
-	if finding.Marks.Has(mark.HidesProblem) {
+	if hidden := finding.Marks.Hidden(); hidden != nil {
 		result.hidesProblem = true
+		result.hidesFailure = hidden.IsFailure
+		result.showsNoOutage = hidden.ShowsNoOutage
 		result.hiddenHeadline = finding.Marks.Headline().Problem
 	}
 	result.isOnNoCandidate = finding.Marks.Has(mark.NoCandidate)
 	result.isNotApplicable = finding.Marks.Has(mark.NotApplicable)
+	result.lacksSetting = finding.Marks.Has(mark.LacksSetting)
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
-	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
-	result.hidesFailure = finding.Marks.Has(mark.HidesFailure)
 	result.successes = finding.Marks.Successes()
 	result.setSources(finding)
 	result.setRootCause(finding)

@@ -72,15 +72,12 @@ func (j publicJudge) markCertificate(finding checks.Finding) checks.Finding {
 
 	switch {
 	case slices.ContainsFunc(pages, func(r publicResponse) bool { return j.isOwn(r.Certificate) }):
-		finding.Marks.Add(mark.ServesOwnCertificate)
+		finding.Marks.SetPublicCertificate(mark.PublicCertificate{IsOwn: true})
 	case len(pages) > 0 && len(known) >= len(j.scope.Topology.NodesWith(platform.ComponentProxy)):
-		finding.Marks.Add(mark.ServesOtherCertificate)
-		if xslices.All(pages, func(r publicResponse) bool { return j.isGood(r.Certificate) }) {
-			finding.Marks.Add(mark.ServesGoodCertificate)
-		}
-		if slices.ContainsFunc(pages, j.passesIMAPOn) {
-			finding.Marks.Add(mark.ServesOwnCertificateForIMAP)
-		}
+		finding.Marks.SetPublicCertificate(mark.PublicCertificate{
+			IsGood:       xslices.All(pages, func(r publicResponse) bool { return j.isGood(r.Certificate) }),
+			IsOwnForIMAP: slices.ContainsFunc(pages, j.passesIMAPOn),
+		})
 	}
 	return finding
 }

@@ -118,17 +118,17 @@ func TestTheProxysOwnCertificateIsNotReportedAgain(t *testing.T) {
 
 func TestWhoseCertificateUsersGet(t *testing.T) {
 	inner, outer := frontServer{name: "inner.example"}.handler(t), frontServer{}.handler(t)
-	good := []mark.Trait{mark.ServesOtherCertificate, mark.ServesGoodCertificate}
+	good := mark.PublicCertificate{IsGood: true}
 
 	for name, test := range map[string]struct {
 		webmail, imap func(net.Conn)
-		want          []mark.Trait
+		want          mark.PublicCertificate
 	}{
 		"a proxy for both":       {outer, outer, good},
 		"a proxy without IMAP":   {outer, nil, good},
-		"IMAP passes by":         {outer, inner, append(good, mark.ServesOwnCertificateForIMAP)},
-		"TCP passes through":     {inner, inner, []mark.Trait{mark.ServesOwnCertificate}},
-		"an expired certificate": {frontServer{hasExpired: true}.handler(t), nil, []mark.Trait{mark.ServesOtherCertificate}},
+		"IMAP passes by":         {outer, inner, mark.PublicCertificate{IsGood: true, IsOwnForIMAP: true}},
+		"TCP passes through":     {inner, inner, mark.PublicCertificate{IsOwn: true}},
+		"an expired certificate": {frontServer{hasExpired: true}.handler(t), nil, mark.PublicCertificate{}},
 	} {
 		server := newServerWithPublicName()
 		server.handlers[ownAddress(443)] = inner
@@ -137,7 +137,7 @@ func TestWhoseCertificateUsersGet(t *testing.T) {
 			server.handlers["192.0.2.11:993"] = test.imap
 		}
 
-		assert.Equal(t, test.want, server.judge(t, webmailCheck, publicTarget).Marks.Traits(), name)
+		assert.Equal(t, &test.want, server.judge(t, webmailCheck, publicTarget).Marks.PublicCertificate(), name)
 	}
 }
 

@@ -108,9 +108,16 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if omission := marks.Omission(); omission != nil {
 		p.add("not checked", omission.Name, omission.Reason)
 	}
-	if recovery := marks.Recovery(); recovery != nil {
-		replacement, _ := recovery.Finding.(checks.Finding)
-		p.add("if healthy", string(replacement.Status), replacement.Message.String())
+	if revision := marks.Revision(); revision != nil {
+		replacement, _ := revision.Finding.(checks.Finding)
+		condition := "if healthy"
+		if revision.IfStopped != "" {
+			condition = "if " + revision.IfStopped + " fails"
+		}
+		p.add(condition, string(replacement.Status), replacement.Message.String())
+	}
+	if public := marks.PublicCertificate(); public != nil {
+		p.add("serves", fmt.Sprintf("%+v", *public))
 	}
 	for _, unit := range slices.Sorted(maps.Keys(marks.CrashLines())) {
 		p.add("crash of "+unit, marks.CrashLines()[unit]...)

@@ -90,7 +90,7 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 		return p.health() == partitionLeaderless || p.health() == partitionUnwritable && p.topic != transactionLogTopic
 	})
 	if isOutage {
-		finding = c.asOutageIfCertain(finding)
+		finding = headline.Mark(c.asOutageIfCertain(finding), "Kafka refuses some writes", "Kafka takes all writes again")
 	}
 
 	finding = c.addOutOfSyncBrokers(finding, unhealthy)

@@ -60,7 +60,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], c
 				finding = finding.CausedBy(nodeUnitsRef(node))
 				finding.Units = []string{unit}
 				if filter.port() == originatingFilterPort {
-					finding.Marks.Add(mark.OfOriginatingFilter)
+					finding.Marks.Add(mark.CountsAsSymptom)
 				}
 			}
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))

@@ -90,7 +90,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 			newFinding = check.Fail
 			faults = append(faults, problem.faults...)
 		}
-		if !strings.Contains(remedy.String(), problem.remedy.String()) {
+		if !xslices.All(problem.remedy, func(step checks.Step) bool { return slices.Contains(remedy, step) }) {
 			remedy = withoutChangesOf(remedy, problem.remedy).Then(problem.remedy)
 		}
 		texts = append(texts, problem.text)
@@ -124,7 +124,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 
 	decisive := xslices.Filter(problems, func(problem mailProblem) bool { return problem.status == finding.Status })
 	if xslices.All(decisive, func(problem mailProblem) bool { return problem.isFromLatestAttempts }) {
-		finding.Marks.Add(mark.FromLatestAttempts)
+		finding.Marks.Add(mark.CountsAsSymptom)
 	}
 	return finding
 }

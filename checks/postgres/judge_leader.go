@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
@@ -106,11 +107,23 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	// If not all database nodes are known, the leader may be one that was not probed.
 	knowsAllMembers := knowsAllDatabaseNodes(c.scope) && !lacksMemberList(c.scope)
 	isConfirmed := knowsAllMembers && xslices.All(possibleLeaders, c.hasLeftCluster) || c.followsDemotedLeader()
-	if !isConfirmed {
-		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
-		finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
-		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
+	if isConfirmed {
+		return c.reportMissingLeader()
 	}
+
+	finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
+	finding = headline.Mark(finding, "PostgreSQL has no confirmed leader", "PostgreSQL has a leader again")
+	if knowsAllMembers && c.hasMemberWith(c.hasLostDCS) && xslices.All(possibleLeaders, c.leadsOnlyWithLock) {
+		// No member can hold the lock while Consul has no leader.
+		outage := c.reportMissingLeader().CausedBy(checks.MeshLeaderRef("mesh"), fault.NoPathToConsul.On(finding.Vantage).Ref())
+		finding.Marks.SetRevision(mark.Revision{IfStopped: checks.MeshLeaderID, Finding: outage})
+	}
+	return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
+}
+
+// reportMissingLeader returns the outage of a cluster in which no member leads.
+func (c clusterState) reportMissingLeader() checks.Finding {
+	holder, lockIsHeld := c.lockHolder()
 
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "the PostgreSQL cluster has no leader%s", c.missingStatusSuffix())
 	if c.hasMemberWith(c.hasLostDCS) {
@@ -142,12 +155,17 @@ func (c clusterState) hasLockMovedMeanwhile() bool {
 	})
 }
 
-// hasLeftCluster reports whether a member responds on neither port, and its session in Consul has expired. It then has no
-// leader lock, without which HAProxy sends it no client. Failsafe mode needs no lock.
+// hasLeftCluster reports whether a member is silent, and its session in Consul has expired, so that it has no leader lock.
 func (c clusterState) hasLeftCluster(member clusterMember) bool {
-	isSilent := member.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, member.PostgresContact.State)
 	isLockFree := xslices.All(c.membersThatListedCluster(), func(reporter clusterMember) bool { return reporter.Cluster.lockHolder() == "" })
-	return isSilent && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
+	return c.leadsOnlyWithLock(member) && isLockFree && c.isMissingFromMemberLists(member)
+}
+
+// leadsOnlyWithLock reports whether a member responds on neither port, and would get no client from HAProxy without the leader
+// lock. Failsafe mode needs no lock.
+func (c clusterState) leadsOnlyWithLock(member clusterMember) bool {
+	isSilent := member.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, member.PostgresContact.State)
+	return isSilent && !c.isPatroniModeEnabled("failsafe_mode") && !c.isFailsafeActive()
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -124,6 +125,7 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 // lock, and it keeps restarting a server that crashes on a full disk.
 func addTransitionCauses(warning checks.Finding, node string) checks.Finding {
 	warning.MayBeConsequence = true
+	warning.Marks.Add(mark.OutOfService)
 	return warning.CausedBy(checks.PingRef(node), leaderLockCheck.Ref(node), dataDiskRef(node))
 }
 

@@ -283,8 +283,7 @@ func (c clusterState) judgeFailureTolerance(
 			listNames(service.Able), c.missingStatusSuffix()).
 			Got("%s", evidence)
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members).
-			CausedBy(memberListAgreementCheck.Ref(clusterTarget)).
-			CausedBy(c.disksOfMembersInTransition()...)
+			CausedBy(memberListAgreementCheck.Ref(clusterTarget))
 	case len(c.Members) == 1 && remote.HasTypedServers(c.scope):
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL will stop if %s fails, because Patroni lists no other member", formatNames(service.Able)).
@@ -310,14 +309,7 @@ func (c clusterState) judgeFailureTolerance(
 			failure = failure.WithRemedy(remedy)
 		}
 	}
-	return failure.CausedBy(c.disksOfMembersInTransition()...)
-}
-
-// disksOfMembersInTransition refers to the disks of the members that are changing their state. Such a member has only a
-// warning, which cannot pass its own cause on.
-func (c clusterState) disksOfMembersInTransition() []checks.FindingRef {
-	inTransition := c.filterMembers(func(member clusterMember) bool { return member.latestStatus().isInTransition() })
-	return xslices.Map(cluster.NodeNames(inTransition), dataDiskRef)
+	return failure
 }
 
 // describeFailoverReadiness returns the number of members that lead or can take over, and the reason for each other

@@ -52,7 +52,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 			return versionCheck.Skip(member, node, "PostgreSQL on %s is not running yet", node)
 		}
 		return versionCheck.Unknown(member, node, "%s did not report its PostgreSQL version", node).
-			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget), dataDiskRef(node))
+			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget))
 	}
 
 	newestOfSameMajor := 0

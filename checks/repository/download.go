@@ -160,7 +160,7 @@ func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
 		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(n.severity(a), n.severity(b)) })
 		finding := n.withUntestedRepositories(n.judgeServer(worst, byServer[server]), byServer[server])
 		if finding.Status == checks.Pass && slices.ContainsFunc(byServer[server], n.mayHaveFailedFalsely) {
-			finding.Marks.Add(mark.WasFalseAlarm)
+			finding.Marks.Add(mark.KeepsWaiver)
 		}
 
 		if finding.Status == checks.Fail || finding.Status == checks.Warn {

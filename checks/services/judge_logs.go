@@ -153,7 +153,7 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 
 	if isOwnJournal {
 		outdated.Marks.AddSuccesses(mark.Attempts{signature.stops: result.At})
-		finding.Marks.SetRecovery(mark.Recovery{Unit: signature.stops, Finding: outdated})
+		finding.Marks.SetRevision(mark.Revision{IfWorking: signature.stops, Finding: outdated})
 	}
 	if signature.hasForeignData {
 		finding = finding.WithRemedy(foreignDataRemedy(match.DataDir))

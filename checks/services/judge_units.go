@@ -249,7 +249,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding.Marks.Add(mark.NeedsStart)
 	}
 	if n.mayHaveRejoined(service) {
-		finding.Marks.SetRecovery(mark.Recovery{Unit: service.Unit, Finding: n.judgeRecoveredService(service)})
+		finding.Marks.SetRevision(mark.Revision{IfWorking: service.Unit, Finding: n.judgeRecoveredService(service)})
 	}
 	if service.Impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.Impact)

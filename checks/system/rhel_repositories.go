@@ -215,7 +215,7 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 	if len(missing) == 0 || !result.Proof().IsComplete() {
 		pass := rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 		if len(system.MirrorHints) > 0 {
-			pass.Marks.Add(mark.WasFalseAlarm) // Releases up to 0.8.0 read only the IDs.
+			pass.Marks.Add(mark.KeepsWaiver) // Releases up to 0.8.0 read only the IDs.
 		}
 		return pass
 	}

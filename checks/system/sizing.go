@@ -142,7 +142,7 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	case !isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
 		pass := memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
 		if isTooSmallForFiles {
-			pass.Marks.Add(mark.MeetsSmallerMinimum)
+			pass.Marks.Add(mark.KeepsWaiver)
 		}
 		return minimum.Complete(pass)
 	}

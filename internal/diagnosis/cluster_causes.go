@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/x/xslices"
 )
@@ -70,7 +71,7 @@ func (d *diagnosis) linkContributors() {
 // all of its root causes.
 func (d *diagnosis) findAllRootCauses(v *graph.Vertex, visited map[*graph.Vertex]bool) []*graph.Vertex {
 	var roots []*graph.Vertex
-	for failure := range d.graph.Explanations(v, v.Needs, anyFailure) {
+	for failure := range d.graph.Explanations(v, causes.Any) {
 		if visited[failure] {
 			continue
 		}

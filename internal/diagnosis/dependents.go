@@ -75,21 +75,20 @@ func (d *diagnosis) findListedRoot(v *graph.Vertex) *graph.Vertex {
 // findDeclaredCause returns the listed problem behind a cause that the judge of a warning or an unknown has named, or nil.
 func (d *diagnosis) findDeclaredCause(v *graph.Vertex) *graph.Vertex {
 	canExplain := func(cause *graph.Vertex) bool {
-		if v.Status == checks.Unknown {
+		switch {
+		case cause.IsWaived() != v.IsWaived():
+			return false
+		case v.Status == checks.Unknown:
 			return cause.Status == checks.Unknown
 		}
 		// An unknown that is folded stands for a failure.
 		return cause.Status == checks.Fail || v.MayBeConsequence && cause.IsFolded
 	}
 
-	for _, ref := range v.Needs {
-		for _, cause := range d.graph.Find(ref, checks.Fail, checks.Unknown) {
-			if cause == v || !canExplain(cause) || cause.Vantage != v.Vantage || cause.IsWaived() != v.IsWaived() {
-				continue
-			}
-			if listed := d.findListedAs(cause.RootCauseOrSelf(), v); listed != nil {
-				return listed
-			}
+	// The needs of v's check do not count, because they only say whose failure makes that check pointless.
+	for cause := range d.graph.CausesAmong(v.Needs, v, canExplain, checks.Fail, checks.Unknown) {
+		if listed := d.findListedAs(cause.RootCauseOrSelf(), v); listed != nil {
+			return listed
 		}
 	}
 	return nil

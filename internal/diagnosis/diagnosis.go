@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -85,6 +86,12 @@ func Diagnose(run Run) Result {
 
 	d.result.Incidents.BindTo(d.result.Findings)
 	return d.result
+}
+
+// indexOutputs returns an index of the problems as they are now, for a pass that runs before the graph exists. Those passes
+// replace findings, so none can use the index of an earlier one.
+func (d *diagnosis) indexOutputs() *causes.Findings {
+	return causes.IndexOf(judged.Findings(d.Outputs))
 }
 
 // listed returns the findings that are problems, and are not folded.

@@ -56,7 +56,7 @@ func newDiagnosis(findings ...checks.Finding) *diagnosis {
 
 	collector := fixedCollector{[]checks.Cluster{database}}
 	return &diagnosis{
-		Run:      Run{Collector: collector, Selection: collector, Scope: scope, Outputs: outputs},
+		Run:      Run{Collector: collector, Selection: collector, Scope: scope, Facts: checks.Facts{}, Outputs: outputs},
 		moduleOf: func(*checks.Check) *checks.Module { return &checks.Module{} },
 	}
 }
@@ -79,15 +79,23 @@ func failure(checkID string, causes ...checks.Finding) checks.Finding {
 	return finding
 }
 
-func TestOnlyTheLastPassWritesSkipsAndCauses(t *testing.T) {
+func newWaiver(t *testing.T, checkID string) checks.Waiver {
+	t.Helper()
+	waiver := checks.Waiver{Check: checkID, Accept: checks.Fail}
+	require.NoError(t, waiver.Until.UnmarshalText([]byte("2999-01-01")))
+	return waiver
+}
+
+func TestOnlyThePassPublishWritesSkipsAndCauses(t *testing.T) {
 	disk := failure("a.disk")
 	unit := failure("a.unit", disk)
 	d := newDiagnosis(disk, unit)
 
-	d.run(passes[:len(passes)-1])
+	publish := slices.IndexFunc(passes, func(p pass) bool { return p.name == "publish" })
+	d.run(passes[:publish])
 	assert.Equal(t, unit, *d.graph.Vertices[1].Finding)
 
-	d.run(passes[len(passes)-1:])
+	d.run(passes[publish:])
 	assert.Equal(t, checks.Skip, d.result.Findings[1].Status)
 	assert.Equal(t, new(fault.RefOf(&disk)), d.result.Findings[1].Cause)
 }
@@ -122,11 +130,8 @@ func TestWhatAWaiverCovers(t *testing.T) {
 	}
 
 	isCovered := func(waivedCheck string, findings ...checks.Finding) bool {
-		waiver := checks.Waiver{Check: waivedCheck, Accept: checks.Fail}
-		require.NoError(t, waiver.Until.UnmarshalText([]byte("2999-01-01")))
-
 		d := newDiagnosis(findings...)
-		d.waivers = []checks.Waiver{waiver}
+		d.waivers = []checks.Waiver{newWaiver(t, waivedCheck)}
 		d.run(passes)
 		return d.result.Findings[0].Waived != nil
 	}
@@ -139,8 +144,7 @@ func TestWhatAWaiverCovers(t *testing.T) {
 		"a symptom that breaks a service": {symptom, false, true},
 		"an outage":                       {consequence.AsOutage(), false, false},
 		"an outage that can be planned":   {consequence.AsWaivableOutage(), true, false},
-		"the latest attempts":             {withTrait(mark.FromLatestAttempts), true, true},
-		"the originating filter":          {withTrait(mark.OfOriginatingFilter), true, true},
+		"what counts as a symptom":        {withTrait(mark.CountsAsSymptom), true, true},
 	} {
 		assert.Equal(t, test.byName, isCovered("a.page", test.finding), name)
 		assert.Equal(t, test.byCause, isCovered("a.unit", test.finding, unit), name)
@@ -162,10 +166,6 @@ func TestWaiverForAFormerMinimumIsNotStale(t *testing.T) {
 	memory := newFinding(checks.Pass, "system.memory")
 	assert.True(t, warnsOfWaiver(memory))
 
-	memory.Marks.Add(mark.MeetsSmallerMinimum)
+	memory.Marks.Add(mark.KeepsWaiver)
 	assert.False(t, warnsOfWaiver(memory))
-
-	corrected := newFinding(checks.Pass, "system.memory")
-	corrected.Marks.Add(mark.WasFalseAlarm)
-	assert.False(t, warnsOfWaiver(corrected))
 }

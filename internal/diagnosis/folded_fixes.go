@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/fixguard"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/mark"
@@ -86,13 +85,7 @@ func (d *diagnosis) stepsAfterCauses(node string, causes, consequences []*graph.
 	if slices.ContainsFunc(consequences, needsPostfixReload) && !slices.ContainsFunc(causes, refreshesPostfix) {
 		steps = steps.Then(checks.Fixf("Then reload Postfix, which otherwise goes on refusing some mail.").RunOn(node, "%s", programs.Postfix.Reload))
 	}
-
-	// The pass for safe fixes is over, so these steps go through its guards alone.
-	guarded := []checks.Finding{*consequences[0].Finding}
-	guarded[0].Remedy = steps.Or(nil)
-	d.Scope.FitRemedies(guarded)
-	fixguard.Apply(d.Suite, d.Scope, d.Facts, guarded)
-	return guarded[0].Remedy
+	return steps
 }
 
 // isStartedBy reports whether the fix of a cause starts a program.

@@ -32,7 +32,6 @@ func TestTheFixOfACauseEndsWithWhatItsConsequencesNeed(t *testing.T) {
 			down("d.postgres", programs.PostgreSQL, mark.NeedsOwnFix),
 			down("e.patroni", programs.Patroni))
 		d.Scope.Vantages[0].OS = checks.OS{ID: "ubuntu", Version: version}
-		d.Facts = checks.Facts{}
 		d.run(passes)
 
 		require.Len(t, d.result.Incidents.Open, 1)
@@ -41,6 +40,17 @@ func TestTheFixOfACauseEndsWithWhatItsConsequencesNeed(t *testing.T) {
 		assert.Equal(t, "start-postgresql", remedy[1].Run)
 		assert.Equal(t, starts, remedy[2].Run)
 	}
+}
+
+func TestTheGuardsSeeTheStepsForConsequences(t *testing.T) {
+	disk := failure("a.disk").WithRemedy(checks.Fixf("Free some space."))
+	member := failure("a.member", disk).WithRemedy(checks.Fixf("Restart it.").RunOn(node, "systemctl restart patroni"))
+	member.Remedy[0].Restarts = "postgres"
+	member.Marks.Add(mark.NeedsOwnFix)
+
+	remedy := diagnose(disk, member).Findings[0].Remedy
+	require.Len(t, remedy, 2)
+	assert.Regexp(t, `^# .*systemctl restart patroni$`, remedy[1].Run, "the cluster has no confirmed spare")
 }
 
 func TestOneCertificateIsOneEntryWhateverItsFixes(t *testing.T) {

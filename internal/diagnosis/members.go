@@ -9,7 +9,7 @@ import (
 	"carbonio-check/internal/model/programs"
 )
 
-// This file joins what the journal shows about a program's past with what other modules have found just now.
+// This file joins what several modules have found about the members of a cluster.
 //
 // Suppose that systemd has restarted Kafka seven times, most recently half a minute ago. If the broker is in its cluster,
 // the cause has been corrected, and a restart would only do harm. If it is not, the error that ended its last run explains
@@ -24,22 +24,28 @@ var unitsByMemberCheck = map[string]string{
 	checks.ZooKeeperModeID:      programs.ZooKeeper.Unit,
 }
 
-// acceptRecoveries replaces each problem that has a [mark.Recovery], if its node has found the member working.
-func (d *diagnosis) acceptRecoveries() {
-	works := map[checks.FindingRef]bool{}
+// reviseMembers completes the findings on members, and replaces each whose [mark.Revision] has its condition met.
+func (d *diagnosis) reviseMembers() {
+	d.quoteCrashes() // A finding that holds the lines may be replaced.
+
+	type sighting struct{ name, vantage string }
+	works, hasStopped := map[sighting]bool{}, map[sighting]bool{}
 	for finding := range judged.Findings(d.Outputs) {
 		if unit := unitsByMemberCheck[finding.Check.ID]; unit != "" && finding.Target == finding.Vantage {
-			works[checks.UnitRef(unit, finding.Target)] = finding.Status == checks.Pass || finding.Status == checks.Warn
+			works[sighting{unit, finding.Vantage}] = finding.Status == checks.Pass || finding.Status == checks.Warn
+		}
+		if finding.Stopped {
+			hasStopped[sighting{finding.Check.ID, finding.Vantage}] = true
 		}
 	}
 
 	for finding := range judged.Findings(d.Outputs) {
-		recovery := finding.Marks.Recovery()
-		if recovery == nil || !works[checks.UnitRef(recovery.Unit, finding.Vantage)] {
+		revision := finding.Marks.Revision()
+		if revision == nil || !works[sighting{revision.IfWorking, finding.Vantage}] && !hasStopped[sighting{revision.IfStopped, finding.Vantage}] {
 			continue
 		}
 
-		if replacement, ok := recovery.Finding.(checks.Finding); ok {
+		if replacement, ok := revision.Finding.(checks.Finding); ok {
 			*finding = replacement
 		}
 	}

@@ -12,10 +12,10 @@ import (
 func TestOnlyAWorkingMemberOutranksItsPast(t *testing.T) {
 	for checkID, unit := range unitsByMemberCheck {
 		past := failure("a.restarts")
-		past.Marks.SetRecovery(mark.Recovery{Unit: unit, Finding: newFinding(checks.Warn, "a.restarts")})
+		past.Marks.SetRevision(mark.Revision{IfWorking: unit, Finding: newFinding(checks.Warn, "a.restarts")})
 		statusBeside := func(member checks.Finding) checks.Status {
 			d := newDiagnosis(past, member)
-			d.acceptRecoveries()
+			d.reviseMembers()
 			return d.Outputs[0].Findings[0].Status
 		}
 
@@ -27,6 +27,23 @@ func TestOnlyAWorkingMemberOutranksItsPast(t *testing.T) {
 		assert.Equal(t, checks.Fail, statusBeside(failure(checkID)), unit)
 		assert.Equal(t, checks.Fail, statusBeside(otherMember), unit)
 	}
+}
+
+func TestADoubtBecomesAnOutageOnlyIfItsNodeFindsTheOtherClusterStopped(t *testing.T) {
+	doubt := newFinding(checks.Unknown, "a.leader")
+	doubt.Marks.SetRevision(mark.Revision{IfStopped: "b.leader", Finding: failure("a.leader")})
+	statusBeside := func(other checks.Finding) checks.Status {
+		d := newDiagnosis(doubt, other)
+		d.reviseMembers()
+		return d.Outputs[0].Findings[0].Status
+	}
+
+	elsewhere := failure("b.leader").AsOutage()
+	elsewhere.Vantage = "svc2"
+
+	assert.Equal(t, checks.Fail, statusBeside(failure("b.leader").AsOutage()))
+	assert.Equal(t, checks.Unknown, statusBeside(failure("b.leader")))
+	assert.Equal(t, checks.Unknown, statusBeside(elsewhere))
 }
 
 func TestTheFailuresOfAnyProgramQuoteItsCrash(t *testing.T) {

@@ -27,15 +27,9 @@ type pass struct {
 var passes = []pass{
 	// First, because all other passes read the possible causes.
 	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
-	// Before any pass replaces a finding that holds the lines.
-	{name: "crashes", run: (*diagnosis).quoteCrashes},
-	// Before any pass takes a member's past for a failure, or skips what its cluster has answered.
-	{name: "recoveries", run: (*diagnosis).acceptRecoveries},
-	// Before anything is concluded from a problem that the run will not report.
-	{name: "harmless", run: (*diagnosis).skipHarmlessProblems},
+	// Before any pass takes a member's past for a failure, or withdraws an outage.
+	{name: "members", run: (*diagnosis).reviseMembers},
 	// Before any pass reads the units' states.
-	{name: "starts", run: (*diagnosis).dropCompletedStarts},
-	// After starts, because a start that is over explains nothing.
 	{name: "transitions", run: (*diagnosis).blameTransitions},
 	// Early, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
 	{name: "connections", run: (*diagnosis).explainConnections},
@@ -44,12 +38,8 @@ var passes = []pass{
 	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
 	// is an outage, which no waiver can name.
 	{name: "effects", run: (*diagnosis).modelPlatform},
-	// After connections and redundancy, which refute outages and add warnings. After effects, because a silent node may hurt users.
-	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
-	// After effects, which show whether users notice the loss.
-	{name: "standbys", run: (*diagnosis).skipLostStandbys},
-	// After effects, so that the services are not said to work with a certificate that users may get.
-	{name: "inner names", run: (*diagnosis).skipNamesBehindBalancer},
+	// After connections and effects, which show what has stopped, and whether users notice.
+	{name: "outages", run: (*diagnosis).keepOnlyOutages},
 	// Last before collect, so that the passes above see only the causes that the judges have named.
 	{name: "bridges", run: (*diagnosis).bridgeUnselectedCauses},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.
@@ -66,24 +56,16 @@ var passes = []pass{
 
 	// Once all possible causes are named.
 	{name: "root causes", run: (*diagnosis).linkRootCauses},
-	// After root causes, because a withdrawn promise takes that of its obstacle.
-	{name: "obstacles", run: (*diagnosis).linkObstacles},
-	// After root causes, of which it lists several for one finding.
-	{name: "contributors", run: (*diagnosis).linkContributors},
 
 	// After waivers and causes, because a combined fix leaves out what is accepted or explained.
 	{name: "combined fixes", run: (*diagnosis).combineFixes},
 	// After causes and combined fixes, which must not take such a warning for a fault of its check.
 	{name: "stale waivers", run: (*diagnosis).addWaiverWarnings},
-	// After the last pass that writes a fix.
-	{name: "safe fixes", run: (*diagnosis).guardFixes},
 	// After the last pass that adds a finding, because services and incidents refer to findings by position.
 	{name: "order", run: (*diagnosis).sortFindings},
 	// After waivers and causes, which decide the problem that a service names, and the one that is its outage.
 	{name: "services", run: (*diagnosis).concludeServices},
 
-	// After each problem's own fix is final, because problems are compared by their fixes.
-	{name: "wordings", run: (*diagnosis).compareWordings, regroups: true},
 	// Before the heads are chosen, because a problem that follows from another heads nothing.
 	{name: "dependents", run: (*diagnosis).linkDependents, regroups: true},
 	// Before similar, because a shared unit or error says more than a shared wording.
@@ -103,8 +85,10 @@ var passes = []pass{
 	// After rank, because the waiting mail is the last step of all.
 	{name: "waiting mail", run: (*diagnosis).placeWaitingMail},
 
-	// Last, so that no pass has to tell a judge's skip from a consequence.
+	// After all passes that read the graph, so that none has to tell a judge's skip from a consequence.
 	{name: "publish", run: (*diagnosis).publish},
+	// Last, so that no fix escapes the guards, and every format reads the same.
+	{name: "safe fixes", run: (*diagnosis).guardFixes},
 }
 
 func (d *diagnosis) run(passes []pass) {
@@ -159,18 +143,9 @@ func (d *diagnosis) judgeReadiness() {
 	preinstall.RequireOneMethod(d.Scope, d.graph)
 }
 
-func (d *diagnosis) combineFixes() {
-	var defects []checks.Finding
-	d.rewriteFixes(func(findings []checks.Finding) { defects = d.CombineRemedies(findings) })
-	d.graph.Add(defects...)
-}
-
 func (d *diagnosis) guardFixes() {
-	d.rewriteFixes(func(findings []checks.Finding) {
-		d.Scope.FitRemedies(findings)
-		fixguard.Apply(d.Suite, d.Scope, d.Facts, findings)
-		fixguard.OrderRestarts(d.result.Clusters, findings)
-	})
+	d.Scope.FitRemedies(d.result.Findings)
+	fixguard.Apply(d.Suite, d.Scope, d.Facts, d.result.Clusters, d.result.Findings)
 }
 
 func (d *diagnosis) concludeServices() {

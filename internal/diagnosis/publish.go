@@ -18,16 +18,16 @@ func (d *diagnosis) publish() {
 	d.result.Findings = d.graph.Findings
 }
 
-// rewriteFixes shows rewrite the findings as they will be published, which is what [checks.Module.CombineRemedies] is
-// promised. Afterwards they are the judges' findings again, with the remedies that rewrite has left.
-func (d *diagnosis) rewriteFixes(rewrite func([]checks.Finding)) {
+// combineFixes shows the modules the findings as they will be published, which is what [checks.Module.CombineRemedies] is
+// promised. Afterwards they are the judges' findings again, with the remedies that the modules have left.
+func (d *diagnosis) combineFixes() {
 	originals := map[*graph.Vertex]checks.Finding{}
 	for _, v := range xslices.Filter(d.graph.Vertices, changesWhenPublished) {
 		originals[v] = *v.Finding
 		*v.Finding = published(v)
 	}
 
-	rewrite(d.graph.Findings)
+	defects := d.CombineRemedies(d.graph.Findings)
 
 	for v, original := range originals {
 		// A folded finding is published without its remedy, which the fix of its cause may still need.
@@ -36,6 +36,7 @@ func (d *diagnosis) rewriteFixes(rewrite func([]checks.Finding)) {
 		}
 		*v.Finding = original
 	}
+	d.graph.Add(defects...)
 }
 
 func changesWhenPublished(v *graph.Vertex) bool { return len(v.Edges) > 0 || v.IsWithdrawn() }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/fault"
@@ -214,23 +215,14 @@ func (i *draft) obstructsStep(step *draft, names []string) bool {
 
 // findPrerequisites returns the problems that v names as possible causes, and those whose fix its own fix needs.
 func (d *diagnosis) findPrerequisites(v *graph.Vertex) []*graph.Vertex {
-	refs := v.Dependencies()
+	refs := causes.NamedBy(v.Finding)
 	switch checkid.SubjectOf(v.Check.ID) {
 	case checkid.Hosts:
 		refs = append(slices.Clip(refs), fault.Ref(checkid.SystemHostname, v.Vantage))
 	case checkid.Repository:
 		refs = append(slices.Clip(refs), fault.NoKeyServer.On(v.Vantage).Ref())
 	}
-
-	var prerequisites []*graph.Vertex
-	for _, ref := range refs {
-		for _, problem := range d.graph.Find(ref, v.Status) {
-			if v.Vantage == "" || problem.HoldsFor(v.Vantage, ref) {
-				prerequisites = append(prerequisites, problem)
-			}
-		}
-	}
-	return prerequisites
+	return slices.Collect(d.graph.CausesAmong(refs, v, causes.Any, v.Status))
 }
 
 // trueFirst orders true before false.

@@ -7,8 +7,6 @@ package diagnosis
 // service, so the failure that knows why stands for both.
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/mark"
@@ -29,7 +27,7 @@ func (d *diagnosis) explainResults() {
 			}
 		}
 
-		result.Needs = slices.Concat(result.Needs, causes)
+		*result.Finding = result.CausedBy(causes...)
 
 		// A warning, such as of late mail, can only guess which service is affected. So can a doubt. Its cause knows.
 		if len(causes) > 0 {
@@ -64,11 +62,9 @@ func (d *diagnosis) findExplainingWarning(v *graph.Vertex) *graph.Vertex {
 		return nil
 	}
 
-	for _, ref := range v.Needs {
-		for _, warning := range d.graph.Find(ref, checks.Warn) {
-			if warning.IsListed() && warning.IsWaived() == v.IsWaived() {
-				return warning
-			}
+	for _, warning := range d.graph.CausesFromAnyNode(v, checks.Warn) {
+		if warning.IsListed() && warning.IsWaived() == v.IsWaived() {
+			return warning
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -30,8 +31,15 @@ import (
 // Waivers. A waived failure is not a root cause, or one waiver would hide problems that nobody accepted. A failure
 // on a node under maintenance is a root cause, and its consequences are waived with it.
 
-// linkRootCauses gives each consequence an edge to its root cause, and drops the groups that have no member left.
+// linkRootCauses gives each consequence an edge to its root cause, and each outage one to all of them.
 func (d *diagnosis) linkRootCauses() {
+	d.linkDeclaredCauses()
+	d.linkObstacles()
+	d.linkContributors()
+}
+
+// linkDeclaredCauses follows the causes that the findings name, and drops the groups that have no member left.
+func (d *diagnosis) linkDeclaredCauses() {
 	search := causeSearch{graph: d.graph, isRuledOut: map[*graph.Vertex]bool{}, groupOf: map[*graph.Vertex]*graph.Vertex{}}
 	candidates := d.findPossibleGroupMembers()
 
@@ -170,8 +178,7 @@ func (s causeSearch) ruleOutWaivedRoots(roots rootCauses) bool {
 func (s causeSearch) findRootCauses() rootCauses {
 	roots := rootCauses{}
 	for _, v := range s.graph.Vertices {
-		canBeConsequence := v.Status == checks.Fail || v.Status == checks.Unknown || v.Status == checks.Warn && v.MayBeConsequence
-		if !canBeConsequence && s.groupOf[v] == nil {
+		if !canBeConsequence(v.Finding) && s.groupOf[v] == nil {
 			continue
 		}
 
@@ -180,6 +187,10 @@ func (s causeSearch) findRootCauses() rootCauses {
 		}
 	}
 	return roots
+}
+
+func canBeConsequence(finding *checks.Finding) bool {
+	return finding.Status == checks.Fail || finding.Status == checks.Unknown || finding.Status == checks.Warn && finding.MayBeConsequence
 }
 
 // followCauses returns the last finding in the chain of causes from v, which is v if it has no cause.
@@ -196,7 +207,7 @@ func (s causeSearch) followCauses(v *graph.Vertex) *graph.Vertex {
 
 // hasOnlyTransitions reports whether all root causes of v are units that are starting or stopping.
 func (s causeSearch) hasOnlyTransitions(v *graph.Vertex) bool {
-	for cause := range s.graph.Explanations(v, v.Dependencies(), anyFailure) {
+	for cause := range s.graph.Explanations(v, causes.Any) {
 		if !s.followCauses(cause).IsInTransition() {
 			return false
 		}
@@ -211,11 +222,8 @@ func (s causeSearch) directCause(v *graph.Vertex) *graph.Vertex {
 	}
 
 	counts := func(failure *graph.Vertex) bool { return !s.isRuledOut[failure] }
-	for failure := range s.graph.Explanations(v, v.Dependencies(), counts) {
+	for failure := range s.graph.Explanations(v, counts) {
 		return failure
 	}
 	return nil
 }
-
-// anyFailure lets [graph.Graph.Explanations] consider every failure.
-func anyFailure(*graph.Vertex) bool { return true }

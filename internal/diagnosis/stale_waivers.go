@@ -89,7 +89,7 @@ func (d *diagnosis) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
 		}
 
 		switch {
-		case hasException(finding, keepsWaiver) && waiver.Matches(*finding.Finding),
+		case finding.Marks.Has(mark.KeepsWaiver) && waiver.Matches(*finding.Finding),
 			finding.Marks.Has(mark.HasTransientTargets):
 			return true
 		case finding.Status != checks.Skip:

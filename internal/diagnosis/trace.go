@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -94,7 +95,7 @@ func (s snapshot) addFinding(v *graph.Vertex) {
 	s.addIf(v.Whole != checks.FindingRef{}, v, "may join "+v.Whole.String())
 	s.addIf(len(v.Remedy) > 0 && !v.IsFolded, v, fmt.Sprintf("fix %08x", crc32.ChecksumIEEE([]byte(v.Remedy.String()))))
 
-	for _, cause := range v.Needs {
+	for _, cause := range causes.NamedBy(v.Finding) {
 		s.add(v, "may be caused by "+cause.String())
 	}
 	for _, effect := range v.Effects {

@@ -9,7 +9,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -79,21 +78,5 @@ func TestCompletedStartIsReportedOnlyIfNothingElseExplainsConsul(t *testing.T) {
 	} {
 		_, isReported := statusesOf(diagnose(append(test.others, unit)...))[checks.ServicesUnitsID]
 		assert.Equal(t, test.isReported, isReported, xslices.Map(test.others, func(f checks.Finding) string { return f.Check.ID }))
-	}
-}
-
-type outagesSelection struct{ fixedCollector }
-
-func (outagesSelection) Kind() runkind.Kind { return runkind.Outages }
-
-func TestOutagesKeepsAStartingMemberOnlyToExplainAFailure(t *testing.T) {
-	patroni := newFinding(checks.Unknown, "postgres.service")
-	patroni.Marks.Add(mark.InTransition)
-
-	for failedCheck, want := range map[string]checks.Status{"mesh.services": checks.Unknown, "postgres.agreement": checks.Skip} {
-		d := newDiagnosis(patroni, failure(failedCheck, patroni))
-		d.Selection = outagesSelection{}
-		d.skipLesserClusterProblems()
-		assert.Equal(t, want, d.Outputs[0].Findings[0].Status, failedCheck)
 	}
 }

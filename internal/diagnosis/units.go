@@ -39,6 +39,7 @@ func hasErrorLines(v *graph.Vertex) bool { return len(judged.LastErrorLines(v.Fi
 
 // linkUnits gives the problems of each incident of units an edge to the most specific of them.
 func (d *diagnosis) linkUnits() {
+	d.compareWordings()
 	d.isSettledHead = map[*graph.Vertex]bool{}
 	open, waived := d.independentProblems()
 	for _, group := range slices.Concat(d.groupByUnits(open), d.groupByUnits(waived)) {

@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/judge/causes"
 )
 
 // bridgeUnselectedCauses keeps a chain of causes whole although a run of only some checks does not report every link.
@@ -17,15 +17,9 @@ func (d *diagnosis) bridgeUnselectedCauses() {
 		return
 	}
 
-	type sighting struct {
-		name    checks.FindingRef
-		vantage string
-	}
-	unselected := map[sighting]*checks.Finding{}
-	for finding := range judged.Findings(d.Outputs) {
-		if finding.Status == checks.Fail && !d.Selection.Has(finding.Check.ID) {
-			unselected[sighting{fault.RefOf(finding), finding.Vantage}] = finding
-		}
+	problems := d.indexOutputs()
+	isLink := func(cause *checks.Finding) bool {
+		return !d.Selection.Has(cause.Check.ID) && (cause.Status == checks.Fail || causes.PassesOn(cause))
 	}
 
 	for finding := range judged.Findings(d.Outputs) {
@@ -34,10 +28,12 @@ func (d *diagnosis) bridgeUnselectedCauses() {
 		}
 
 		// The list grows while it is read, so that the causes of causes are bridged too.
-		for i := 0; i < len(finding.Needs); i++ {
-			if link := unselected[sighting{finding.Needs[i], finding.Vantage}]; link != nil {
-				isKnown := func(cause checks.FindingRef) bool { return slices.Contains(finding.Needs, cause) }
-				*finding = finding.CausedBy(slices.DeleteFunc(slices.Clone(link.Needs), isKnown)...)
+		for chain, i := []*checks.Finding{finding}, 0; i < len(chain); i++ {
+			for link := range problems.Causes(chain[i], isLink, checks.Fail, checks.Warn) {
+				if !slices.Contains(chain, link) {
+					chain = append(chain, link)
+					*finding = finding.CausedBy(causes.NamedBy(link)...)
+				}
 			}
 		}
 	}

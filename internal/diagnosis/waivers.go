@@ -8,8 +8,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
@@ -31,41 +32,8 @@ var laterChecksList string
 
 var laterChecks = strings.Fields(laterChecksList)
 
-// An exception is a departure from the rule.
-type exception int
-
-const (
-	// countsAsSymptom covers a problem with its causes, although a waiver can also name it.
-	countsAsSymptom exception = iota + 1
-	// keepsWaiver keeps the waiver of a pass from being reported as stale, which would fail a run with --fail-on warn.
-	keepsWaiver
-	// countsAsWarning lets a waiver that accepts a warning cover a failure.
-	countsAsWarning
-)
-
-// waiverExceptions lists what the waivers that were written for earlier releases need in order to keep their exit status.
-var waiverExceptions = map[mark.Trait]exception{
-	// Release 0.4.0 did not report these problems, so its waivers name only their causes.
-	mark.FromLatestAttempts:  countsAsSymptom,
-	mark.OfOriginatingFilter: countsAsSymptom,
-
-	// The waiver may have been written for a problem that never existed.
-	mark.WasFalseAlarm: keepsWaiver,
-
-	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
-	mark.MeetsSmallerMinimum: keepsWaiver,
-
-	// Earlier releases only warned of these: up to 0.8.0 of lines that cloud-init removes, up to 0.7.0 of most sizes below the
-	// floors, and up to 0.6.0 of a mynetworks without the node.
-	mark.WasWarning: countsAsWarning,
-}
-
-func hasException(v *graph.Vertex, wanted exception) bool {
-	return slices.ContainsFunc(v.Marks.Traits(), func(trait mark.Trait) bool { return waiverExceptions[trait] == wanted })
-}
-
 // isSymptom reports whether the finding is covered together with its causes.
-func isSymptom(v *graph.Vertex) bool { return v.IsSymptom || hasException(v, countsAsSymptom) }
+func isSymptom(v *graph.Vertex) bool { return v.IsSymptom || v.Marks.Has(mark.CountsAsSymptom) }
 
 // hasOwnWaiver reports whether a waiver covers the finding, as opposed to a maintenance window.
 func hasOwnWaiver(v *graph.Vertex) bool { return v.IsWaived() && v.Waived.Node == "" }
@@ -89,7 +57,7 @@ func (d *diagnosis) applyWaivers() {
 	isMatched := make([]bool, len(d.waivers))
 	for _, v := range d.listed() {
 		finding := *v.Finding
-		if hasException(v, countsAsWarning) {
+		if v.Marks.Has(mark.WasWarning) {
 			finding.Status = checks.Warn
 		}
 
@@ -132,7 +100,7 @@ func (d *diagnosis) waiveForMaintenance(v *graph.Vertex) {
 	}
 
 	for _, window := range d.maintenance {
-		if v.Vantage == window.Node || judged.IsAboutNode(v.Finding, window.Node) || d.hasOneServer() {
+		if v.Vantage == window.Node || fault.IsAboutNode(v.Finding, window.Node) || d.hasOneServer() {
 			v.Waived = &window
 		}
 	}
@@ -147,7 +115,7 @@ func (d *diagnosis) stopsOnlyItsNode(v *graph.Vertex) bool {
 	module := d.moduleOf(v.Check)
 	isOfCluster := module == nil || module.Name == checkid.Replica ||
 		slices.ContainsFunc(module.Checks, func(check *checks.Check) bool { return check.Clusters })
-	return d.hasOneServer() || !isOfCluster && v.Vantage != "" && judged.IsAboutNode(v.Finding, v.Vantage)
+	return d.hasOneServer() || !isOfCluster && v.Vantage != "" && fault.IsAboutNode(v.Finding, v.Vantage)
 }
 
 // isCoveredWithItsCauses reports whether a problem needs no waiver of its own once its causes have one.
@@ -173,9 +141,9 @@ func (d *diagnosis) waiveSymptoms() {
 			// The window of another node reaches other consequences through their root cause, and never an outage.
 			covers := func(cause *graph.Vertex) bool { return hasOwnWaiver(cause) || cause.IsWaived() && isSymptom(symptom) }
 
-			causes := slices.Collect(d.graph.Explanations(symptom, symptom.Dependencies(), anyFailure))
-			if !symptom.IsWaived() && len(causes) > 0 && xslices.All(causes, covers) {
-				symptom.Waived = causes[0].Waived
+			failures := slices.Collect(d.graph.Explanations(symptom, causes.Any))
+			if !symptom.IsWaived() && len(failures) > 0 && xslices.All(failures, covers) {
+				symptom.Waived = failures[0].Waived
 				// An outage that no waiver can name may break no service, so it stays visible as an accepted one.
 				symptom.Stopped = symptom.Stopped && !isSymptom(symptom) && !symptom.Waivable
 				isWaiving = true
@@ -186,11 +154,14 @@ func (d *diagnosis) waiveSymptoms() {
 
 // IsIgnored completes the [redundancy.Visibility] of a run.
 func (d *diagnosis) IsIgnored(ref checks.FindingRef, vantage string) bool {
-	failure := checks.Finding{Check: &checks.Check{ID: ref.Check()}, Target: ref.Target(), Vantage: vantage, Status: checks.Fail}
+	isUnderMaintenance := slices.ContainsFunc(d.maintenance, func(window checks.Waived) bool { return ref.IsAboutNode(window.Node) })
+	return d.hasWaiver(ref, vantage) || isUnderMaintenance || d.IsSkipped(ref.Check())
+}
 
-	isWaived := slices.ContainsFunc(d.waivers, func(waiver checks.Waiver) bool {
+// hasWaiver reports whether the pass for waivers will accept a failure by its name.
+func (d *diagnosis) hasWaiver(ref checks.FindingRef, vantage string) bool {
+	failure := checks.Finding{Check: &checks.Check{ID: ref.Check()}, Target: ref.Target(), Vantage: vantage, Status: checks.Fail}
+	return slices.ContainsFunc(d.waivers, func(waiver checks.Waiver) bool {
 		return waiver.Matches(failure) && waiver.RefusalReason(failure, d.Started) == ""
 	})
-	isUnderMaintenance := slices.ContainsFunc(d.maintenance, func(window checks.Waived) bool { return ref.IsAboutNode(window.Node) })
-	return isWaived || isUnderMaintenance || d.IsSkipped(ref.Check())
 }

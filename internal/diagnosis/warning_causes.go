@@ -25,12 +25,10 @@ func (d *diagnosis) linkWarningCauses() {
 }
 
 func (d *diagnosis) findWarningCause(v *graph.Vertex) *graph.Vertex {
-	for _, ref := range v.Needs {
-		for _, warning := range d.graph.Find(ref, checks.Warn) {
-			canHead := warning.Marks.Has(mark.HeadsItsEffects) && warning.IsListed() && warning.Head() != v
-			if canHead && warning.IsWaived() == v.IsWaived() && isLargeEnough(warning, v) {
-				return warning
-			}
+	for _, warning := range d.graph.CausesFromAnyNode(v, checks.Warn) {
+		canHead := warning.Marks.Has(mark.HeadsItsEffects) && warning.IsListed() && warning.Head() != v
+		if canHead && warning.IsWaived() == v.IsWaived() && isLargeEnough(warning, v) {
+			return warning
 		}
 	}
 	return nil

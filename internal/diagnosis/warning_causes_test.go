@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 )
 
@@ -65,5 +66,30 @@ func TestEffectsThatAreAlikeStayOutOfTheWarningsHeadline(t *testing.T) {
 	require.Len(t, open[0].Members, 2)
 	for _, member := range open[0].Members {
 		assert.Equal(t, incident.Related, member.Relation)
+	}
+}
+
+func TestAWarningPassesOnItsCauseButNotItsWaiver(t *testing.T) {
+	disk := failure("a.disk")
+	replica := newFinding(checks.Warn, "a.replica").CausedBy(fault.RefOf(&disk))
+	replica.MayBeConsequence = true
+	replica.Marks.Add(mark.OutOfService)
+	symptom := failure("a.page", replica)
+	symptom.IsSymptom = true
+
+	for _, waivers := range [][]checks.Waiver{nil, {newWaiver(t, "a.replica")}} {
+		d := newDiagnosis(failure("a.leader", replica).AsOutage(), replica, disk)
+		d.waivers = waivers
+		d.run(passes)
+
+		require.Len(t, d.result.Incidents.Open, 1)
+		entry := d.result.Incidents.Open[0]
+		assert.Equal(t, "a.disk", entry.Head.Check)
+		assert.True(t, entry.Outage && entry.Status == checks.Fail)
+
+		d = newDiagnosis(symptom, replica)
+		d.waivers = waivers
+		d.run(passes)
+		assert.Nil(t, d.result.Findings[0].Waived)
 	}
 }

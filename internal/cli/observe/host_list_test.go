@@ -65,7 +65,7 @@ func TestListedNodesThatDiscoverDifferentRolesRaiseNoAlarm(t *testing.T) {
 			entries = append(entries, string(entry.Status)+" "+entry.Head.Check)
 		}
 		assert.Equal(t, checks.HA, run.Scope.Scenario())
-		assert.Equal(t, []string{"unknown directory.serverid", "unknown resilience.tolerance"}, entries)
+		assert.Equal(t, []string{"unknown directory.serverid"}, entries)
 	})
 }
 

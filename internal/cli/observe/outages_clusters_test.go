@@ -1,7 +1,9 @@
 package observe
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +17,9 @@ import (
 	"carbonio-check/checks/mesh"
 	"carbonio-check/checks/postgres"
 	"carbonio-check/checks/zookeeper"
+	"carbonio-check/fixtures/alone"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/runkind"
@@ -41,9 +45,18 @@ func TestOnlyAStoppedOrSplitClusterFailsOutages(t *testing.T) {
 		for _, recorded := range checkstest.ReadCases(t, module, "../../../checks/"+module.Name+"/testdata") {
 			judgement := runner.Judge(suite, runner.MergedRun{Scope: recorded.Scope, Observations: recorded.Seen, Asked: selection.WithKind(runkind.Outages)})
 
+			// The cause of another check's failure only takes the place of that failure.
+			isCause := map[checks.FindingRef]bool{}
+			for _, finding := range judgement.Findings {
+				if finding.Cause != nil && judged.OwnStatus(&finding) == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) {
+					isCause[*finding.Cause] = true
+				}
+			}
+
 			problems := xslices.Filter(judgement.Findings, func(finding checks.Finding) bool {
 				status := judged.OwnStatus(&finding)
-				return outages.IsClusterCheck(finding.Check.ID) && (status == checks.Fail || status == checks.Warn)
+				standsIn := !finding.Stopped && isCause[*cmp.Or(finding.Cause, new(fault.RefOf(&finding)))]
+				return outages.IsClusterCheck(finding.Check.ID) && (status == checks.Fail || status == checks.Warn) && !standsIn
 			})
 			if len(problems) == 0 {
 				continue
@@ -56,4 +69,25 @@ func TestOnlyAStoppedOrSplitClusterFailsOutages(t *testing.T) {
 		}
 	}
 	checkstest.Golden(t, "testdata/stopped_clusters.golden", failing.String())
+}
+
+// In the recorded case, a stopped broker has left replicas out of sync, and the transaction log unwritable.
+func TestKafkasPartitionsFailOutagesOnlyIfTheyRefuseWrites(t *testing.T) {
+	suite := newTestEnv(t).Suite
+	cases := checkstest.ReadCases(t, kafka.Module, "../../../checks/kafka/testdata")
+	recorded := cases[slices.IndexFunc(cases, func(c checkstest.Case) bool { return c.Name == "broker_down" })]
+
+	for minISR, want := range map[string]checks.Status{"1": checks.Skip, "2": checks.Fail} {
+		observations := xslices.Map(recorded.Seen, func(o checks.Observation) checks.Observation {
+			o.Data = regexp.MustCompile(`("min_isr": ?)1`).ReplaceAll(o.Data, []byte("${1}"+minISR))
+			return o
+		})
+		run := alone.Cut(t, suite, runner.MergedRun{Scope: recorded.Scope, Observations: observations}, listAllClusterChecks()...)
+		run.Asked = run.Asked.WithKind(runkind.Outages)
+
+		findings := runner.Judge(suite, run).Findings
+		i := slices.IndexFunc(findings, func(finding checks.Finding) bool { return finding.Check.ID == "kafka.partitions" })
+		require.GreaterOrEqual(t, i, 0)
+		assert.Equal(t, want, findings[i].Status, "min.insync.replicas=%s", minISR)
+	}
 }

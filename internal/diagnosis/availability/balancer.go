@@ -19,10 +19,12 @@ const balancerSetting = "loadbalancer"
 func AllowForBalancer(scope checks.Scope, findings iter.Seq[*checks.Finding]) {
 	var isOwnServed, isOtherServed, isOtherGood, isIMAPPassedOn bool
 	for finding := range findings {
-		isOwnServed = isOwnServed || finding.Marks.Has(mark.ServesOwnCertificate)
-		isOtherServed = isOtherServed || finding.Marks.Has(mark.ServesOtherCertificate)
-		isOtherGood = isOtherGood || finding.Marks.Has(mark.ServesGoodCertificate)
-		isIMAPPassedOn = isIMAPPassedOn || finding.Marks.Has(mark.ServesOwnCertificateForIMAP)
+		if public := finding.Marks.PublicCertificate(); public != nil {
+			isOwnServed = isOwnServed || public.IsOwn
+			isOtherServed = isOtherServed || !public.IsOwn
+			isOtherGood = isOtherGood || public.IsGood
+			isIMAPPassedOn = isIMAPPassedOn || public.IsOwnForIMAP
+		}
 	}
 
 	_, isConfigured := scope.Settings[balancerSetting]
@@ -68,7 +70,7 @@ func LeaveNamesToFullRun(scope checks.Scope, findings iter.Seq[*checks.Finding])
 		switch {
 		case !finding.Marks.Has(mark.OfServedNames):
 		case hasBalancerForProxies(scope):
-			*finding = outages.HideProblem(*finding)
+			*finding = outages.HideProblem(*finding, false)
 		default:
 			hint := checks.Fixf("If users get another certificate from a reverse proxy or load balancer, set loadbalancer in the " +
 				"configuration instead.")

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
@@ -86,7 +87,7 @@ func (r Run) attributeToIsolation(vantage string, reason checks.Text, cause chec
 	}
 
 	for _, finding := range r.findings() {
-		dependsOnOthers := slices.ContainsFunc(finding.Needs, func(ref checks.FindingRef) bool { return isAttributed[ref] })
+		dependsOnOthers := slices.ContainsFunc(causes.NamedBy(finding), func(ref checks.FindingRef) bool { return isAttributed[ref] })
 		if isProblem(finding) && (isAttributed[fault.RefOf(finding)] || dependsOnOthers) {
 			*finding = finding.CausedBy(cause)
 		}

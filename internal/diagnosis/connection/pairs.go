@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
@@ -100,7 +101,7 @@ func (r Run) markConsulPaths(failure checks.Finding, pair nodePair) checks.Findi
 
 func hasOutageCausedBy(output judged.Output, vantage string, cause checks.FindingRef) bool {
 	return slices.ContainsFunc(output.Findings, func(finding checks.Finding) bool {
-		return finding.Stopped && finding.Vantage == vantage && slices.Contains(finding.Needs, cause)
+		return finding.Stopped && finding.Vantage == vantage && causes.IsNamedBy(&finding, cause)
 	})
 }
 

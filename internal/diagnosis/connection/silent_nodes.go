@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 )
@@ -71,7 +72,7 @@ func (r Run) linkToWitnesses(evidence runEvidence) {
 	}
 
 	for _, finding := range r.findings() {
-		for _, cause := range finding.Needs {
+		for _, cause := range causes.NamedBy(finding) {
 			if silences := witnessed[cause]; len(silences) > 0 {
 				*finding = finding.CausedBy(silences...)
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
@@ -55,7 +56,6 @@ func showsSlowness(finding *checks.Finding) bool {
 func (r Run) consequencesOf(symptoms []*checks.Finding) []*checks.Finding {
 	unreachable := checks.PingRef(symptoms[0].Target)
 	refs := xslices.Map(symptoms, fault.RefOf)
-	isSymptom := func(ref checks.FindingRef) bool { return slices.Contains(refs, ref) }
 
 	var consequences []*checks.Finding
 	for output, finding := range r.findings() {
@@ -65,7 +65,7 @@ func (r Run) consequencesOf(symptoms []*checks.Finding) []*checks.Finding {
 		}
 
 		isConclusion := finding.Status == checks.Unknown || finding.Check.Clusters
-		if slices.Contains(finding.Needs, unreachable) || isConclusion && slices.ContainsFunc(finding.Needs, isSymptom) {
+		if causes.IsNamedBy(finding, unreachable) || isConclusion && causes.IsNamedBy(finding, refs...) {
 			consequences = append(consequences, finding)
 		}
 	}

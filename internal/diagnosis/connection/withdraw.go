@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/x/xslices"
@@ -28,9 +29,8 @@ func withdrawClusterVerdicts(output judged.Output, vantage string, reason checks
 	}
 
 	// An unknown cannot be a cause, so the consequences of a withdrawn failure take over its cause.
-	isWithdrawn := func(ref checks.FindingRef) bool { return slices.Contains(withdrawn, ref) }
 	for i, finding := range output.Findings {
-		if finding.Vantage == vantage && slices.ContainsFunc(finding.Needs, isWithdrawn) {
+		if finding.Check != nil && finding.Vantage == vantage && causes.IsNamedBy(&finding, withdrawn...) {
 			output.Findings[i] = finding.CausedBy(cause)
 		}
 	}

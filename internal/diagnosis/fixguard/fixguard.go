@@ -4,7 +4,8 @@ package fixguard
 import "carbonio-check/checks"
 
 // Apply turns the changes that are not ours to make, or not safe to make, into advice. It changes the remedies in place.
-func Apply(suite checks.Suite, scope checks.Scope, facts checks.Facts, findings []checks.Finding) {
+func Apply(suite checks.Suite, scope checks.Scope, facts checks.Facts, clusters []checks.Cluster, findings []checks.Finding) {
 	ownership{scope, facts}.withholdForeignChanges(suite, findings)
 	decideAutomation(scope, findings)
+	orderRestarts(clusters, findings)
 }

@@ -21,9 +21,9 @@ type restart struct {
 	node string
 }
 
-// OrderRestarts leaves at most one restart in each cluster ready to paste, and turns the others into comments that say
+// orderRestarts leaves at most one restart in each cluster ready to paste, and turns the others into comments that say
 // when to run them. It changes the remedies in place.
-func OrderRestarts(reports []checks.Cluster, findings []checks.Finding) {
+func orderRestarts(reports []checks.Cluster, findings []checks.Finding) {
 	for service, restarts := range findRestarts(findings) {
 		// A cluster that the run has not checked has no members, and so no spare.
 		merged := checks.Cluster{Service: service, Needs: 1}

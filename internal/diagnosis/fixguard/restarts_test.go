@@ -30,7 +30,7 @@ func TestAtMostOneMemberRestartsWithoutADecision(t *testing.T) {
 			return checks.Finding{Vantage: node, Remedy: apply.AsRestartIn("Kafka", checks.Fixf("Restart it.").RunHere("stop &&\nstart"))}
 		})
 
-		OrderRestarts(reports, findings)
+		orderRestarts(reports, findings)
 
 		for _, finding := range findings {
 			step := finding.Remedy[0]

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
@@ -100,13 +100,8 @@ func (v *Vertex) IsWithdrawn() bool {
 	return isWithdrawn
 }
 
-// OwnStatus returns the judge's status. That of a withdrawn promise is unknown.
-func (v *Vertex) OwnStatus() checks.Status {
-	if v.IsWithdrawn() {
-		return checks.Unknown
-	}
-	return v.Status
-}
+// OwnStatus returns the judge's status; see [causes.StatusOf].
+func (v *Vertex) OwnStatus() checks.Status { return causes.StatusOf(v.Finding) }
 
 // IsProblem reports whether the [Vertex.OwnStatus] is a failure, an unknown or a warning.
 func (v *Vertex) IsProblem() bool {
@@ -122,26 +117,3 @@ func (v *Vertex) IsInTransition() bool { return v.Marks.Has(mark.InTransition) }
 
 // IsWaived reports whether a waiver or a maintenance window covers the finding.
 func (v *Vertex) IsWaived() bool { return v.Waived != nil }
-
-// Dependencies returns the possible causes that the finding's judge and its check name.
-func (v *Vertex) Dependencies() []checks.FindingRef {
-	dependencies := v.Needs
-	for _, check := range v.Check.Needs {
-		dependencies = append(slices.Clip(dependencies), check.Ref(v.Target))
-	}
-	return dependencies
-}
-
-// HoldsFor reports whether the problem can explain what a probing node has found, which names it by the given reference.
-func (v *Vertex) HoldsFor(vantage string, name checks.FindingRef) bool {
-	if v.Vantage == vantage || v.Vantage == "" {
-		return true
-	}
-
-	// A failure that a node found on itself explains the findings of all nodes. For example, only a node can see that
-	// its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
-	if name != v.Ref() {
-		return name.IsAboutNode(v.Vantage)
-	}
-	return judged.IsAboutNode(v.Finding, v.Vantage)
-}

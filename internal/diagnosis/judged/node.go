@@ -2,7 +2,6 @@ package judged
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/remote"
 )
 
@@ -29,15 +28,6 @@ func FillNode(finding *checks.Finding, isNode map[string]bool) {
 	if finding.Node == "" && isNode[name] {
 		finding.Node = name
 	}
-}
-
-// IsAboutNode reports whether the finding is about the node. A broken connection has two ends, and either may be at
-// fault, so such a finding is only about the end that its target names.
-func IsAboutNode(finding *checks.Finding, node string) bool {
-	if finding.Peer != "" {
-		return fault.RefOf(finding).IsAboutNode(node)
-	}
-	return finding.Node == node
 }
 
 // NodeOf returns the node that a finding is about. A finding names two nodes only while their connection is broken. It

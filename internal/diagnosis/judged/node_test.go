@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 )
 
 func TestTheNodeOfAFinding(t *testing.T) {
@@ -32,7 +33,7 @@ func TestTheNodeOfAFinding(t *testing.T) {
 
 		assert.Equal(t, test.wantNode, finding.Node, finding.Target)
 		for node := range isNode {
-			assert.Equal(t, node == test.isAbout, IsAboutNode(&finding, node), "%s is about %s", finding.Target, node)
+			assert.Equal(t, node == test.isAbout, fault.IsAboutNode(&finding, node), "%s is about %s", finding.Target, node)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
@@ -38,8 +39,8 @@ var serverRefs = map[int]func(node string) checks.FindingRef{
 type resolver struct {
 	scope   checks.Scope
 	outputs []judged.Output
-	// failures holds the names of all failures. It is nil until it is needed.
-	failures map[checks.FindingRef]bool
+	// problems is nil until it is needed.
+	problems *causes.Findings
 	// defaultOfPort maps the finding on a port that LDAP has moved to the name that it would have on its default port.
 	defaultOfPort map[checks.FindingRef]checks.FindingRef
 }
@@ -76,7 +77,7 @@ func (r *resolver) lacksOwnAddress(finding *checks.Finding) bool {
 	if finding.Status != checks.Unknown || r.scope.Node(finding.Vantage).Address.IsValid() {
 		return false
 	}
-	return finding.ErrorCode == checks.CodeNoAddress || slices.Contains(finding.Needs, checks.HostsEntryRef(finding.Vantage))
+	return finding.ErrorCode == checks.CodeNoAddress || causes.IsNamedBy(finding, checks.HostsEntryRef(finding.Vantage))
 }
 
 // resolve returns the finding's possible causes, with each address replaced.

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/x/xslices"
@@ -77,32 +79,20 @@ func (r *resolver) postgres(node string) []checks.FindingRef {
 
 // ifAllFail returns the possible causes of all servers, or nil if one of them has no failure, and so could have served.
 func (r *resolver) ifAllFail(servers []string, causesOf func(server string) []checks.FindingRef) []checks.FindingRef {
-	causes := xslices.Map(servers, causesOf)
+	refsByServer := xslices.Map(servers, causesOf)
 
 	// The only server needs no failure yet, because a later pass may add one.
 	hasFailure := func(refs []checks.FindingRef) bool { return slices.ContainsFunc(refs, r.hasFailed) }
-	if len(servers) > 1 && !xslices.All(causes, hasFailure) {
+	if len(servers) > 1 && !xslices.All(refsByServer, hasFailure) {
 		return nil
 	}
-	return slices.Concat(causes...)
+	return slices.Concat(refsByServer...)
 }
 
 // hasFailed reports whether any probing node has found the failure.
 func (r *resolver) hasFailed(ref checks.FindingRef) bool {
-	if r.failures != nil {
-		return r.failures[ref]
+	if r.problems == nil {
+		r.problems = causes.IndexOf(judged.Findings(r.outputs))
 	}
-
-	r.failures = map[checks.FindingRef]bool{}
-	for _, output := range r.outputs {
-		for i := range output.Findings {
-			// A finding without a check is a bug in a judge, which the runner reports.
-			if finding := &output.Findings[i]; finding.Status == checks.Fail && finding.Check != nil {
-				for _, name := range fault.NamesOf(finding) {
-					r.failures[name] = true
-				}
-			}
-		}
-	}
-	return r.failures[ref]
+	return len(r.problems.Find(ref, checks.Fail)) > 0
 }

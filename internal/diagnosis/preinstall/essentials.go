@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
@@ -148,7 +149,7 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 // isAboutWrongName reports whether the finding was judged for a hostname that must be replaced, or for its domain.
 func isAboutWrongName(finding *checks.Finding) bool {
 	wrongName := fault.WrongHostname.On(finding.Vantage).Ref()
-	return finding.Cause != nil && finding.Cause.Check() == checkid.SystemHostname && slices.Contains(finding.Needs, wrongName)
+	return finding.Cause != nil && finding.Cause.Check() == checkid.SystemHostname && causes.IsNamedBy(finding, wrongName)
 }
 
 func reasonOf(finding *checks.Finding) string {

@@ -89,31 +89,19 @@ func warnOnce(promises []*checks.Finding, visibility Visibility) {
 // assessServices returns the clusters of all modules with their obstacles.
 func assessServices(modules []judged.Output) []*service {
 	var reports []checks.Cluster
-	failures := failureIndex{}
-	failuresByCheck := map[*checks.Check]*checks.Finding{}
-
 	for _, module := range modules {
 		reports = append(reports, module.Clusters...)
-		for i := range module.Findings {
-			finding := &module.Findings[i]
-			switch {
-			case finding.Sums && finding.Peer != "": // the connection between two nodes
-				failures.add(finding, fault.RefOf(finding))
-			case finding.Check == nil, finding.Sums: // another group only repeats its members
-			case finding.Status == checks.Fail:
-				failures.add(finding, fault.RefOf(finding))
-				failures.add(finding, fault.OtherNamesOf(finding)...)
-				failuresByCheck[finding.Check] = cmp.Or(failuresByCheck[finding.Check], finding)
-			case finding.Status == checks.Warn && len(module.Clusters) > 0:
-				// A fault that does no harm until a failover may be only a warning. A cluster's module marks such a
-				// warning with a fault or an alias that the cluster requires.
-				failures.add(finding, fault.OtherNamesOf(finding)...)
-			}
+	}
+
+	failuresByCheck := map[*checks.Check]*checks.Finding{}
+	for finding := range judged.Findings(modules) {
+		if finding.Status == checks.Fail && !finding.Sums {
+			failuresByCheck[finding.Check] = cmp.Or(failuresByCheck[finding.Check], finding)
 		}
 	}
 
 	services := mergeServices(reports, failuresByCheck)
-	findObstacles(services, failures)
+	findObstacles(services, newFailureIndex(modules))
 	return services
 }
 

@@ -6,17 +6,36 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/x/xslices"
 )
 
-// A failureIndex holds the failures of a run, under their references and their aliases.
-type failureIndex map[checks.FindingRef][]*checks.Finding
+// A failureIndex finds what can keep a member from taking over. Whichever node has found it, it holds for the cluster.
+type failureIndex struct{ *causes.Findings }
 
-func (x failureIndex) add(finding *checks.Finding, refs ...checks.FindingRef) {
-	for _, ref := range refs {
-		x[ref] = append(x[ref], finding)
+func newFailureIndex(modules []judged.Output) failureIndex {
+	var problems []*checks.Finding
+	for _, module := range modules {
+		for finding := range judged.Findings([]judged.Output{module}) {
+			// A group only repeats its members, unless it is about the connection between two nodes.
+			canObstruct := finding.Status == checks.Fail || finding.Status == checks.Warn && len(module.Clusters) > 0
+			if canObstruct && (!finding.Sums || finding.Peer != "") {
+				problems = append(problems, finding)
+			}
+		}
 	}
+	return failureIndex{causes.IndexOf(slices.Values(problems))}
+}
+
+// named returns the failures that have the name. A fault that does no harm until a failover may be only a warning. A
+// cluster's module marks such a warning with a fault or an alias that the cluster requires.
+func (x failureIndex) named(name checks.FindingRef) []*checks.Finding {
+	return xslices.Filter(x.Find(name, checks.Fail, checks.Warn), func(problem *checks.Finding) bool {
+		return problem.Status == checks.Fail || slices.Contains(fault.OtherNamesOf(problem), name)
+	})
 }
 
 // A service is a cluster as all probing nodes together saw it.
@@ -128,7 +147,7 @@ func findBrokenLinks(services []*service, failures failureIndex) []*checks.Findi
 	for _, s := range services {
 		for _, member := range s.Members {
 			for _, ref := range s.required[member] {
-				for _, failure := range failures[ref] {
+				for _, failure := range failures.named(ref) {
 					if slices.Contains(s.Members, failure.Peer) && failures.isOfNetwork(failure) {
 						links = append(links, failure)
 					}
@@ -145,15 +164,14 @@ func (x failureIndex) isOfNetwork(failure *checks.Finding) bool {
 	isConnection := func(group *checks.Finding) bool { return group.Peer != "" }
 
 	return checkid.SubjectOf(failure.Check.ID) == checkid.Network ||
-		slices.ContainsFunc(x[failure.Whole], isConnection) ||
-		slices.Contains(failure.Needs, fault.BrokenPath.Of(failure.Node, failure.Peer).Ref()) ||
-		slices.Contains(failure.Needs, fault.BrokenPath.Of(failure.Peer, failure.Node).Ref())
+		slices.ContainsFunc(x.named(failure.Whole), isConnection) ||
+		causes.IsNamedBy(failure, fault.BrokenPath.Of(failure.Node, failure.Peer).Ref(), fault.BrokenPath.Of(failure.Peer, failure.Node).Ref())
 }
 
 func (s *service) addFailedRequirements(failures failureIndex) {
 	for _, member := range s.Able {
 		for _, ref := range s.required[member] {
-			for _, failure := range failures[ref] {
+			for _, failure := range failures.named(ref) {
 				if !s.concernsOnlyLostMembers(failure, failures) {
 					s.addObstacle(member, failure)
 				}
@@ -169,9 +187,10 @@ func (s *service) concernsOnlyLostMembers(failure *checks.Finding, failures fail
 		return s.isLost(failure.Node) || s.isLost(failure.Peer)
 	}
 
+	// Only the judge names members. What its check needs is about the whole cluster.
 	hasCause := false
 	for _, cause := range failure.Needs {
-		if len(failures[cause]) == 0 {
+		if len(failures.named(cause)) == 0 {
 			continue
 		}
 		if !s.isRequiredOnlyByLostMembers(cause) {

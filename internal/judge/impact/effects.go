@@ -42,7 +42,7 @@ func (e *evidence) confirmationsOf(effect userservice.Effect, symptom *checks.Fi
 	isAboutService := func(own userservice.Effect) bool {
 		return own.Service == effect.Service && own.State != userservice.NotSeen
 	}
-	return xslices.Filter(slices.Concat(xslices.Map(symptom.Needs, e.failures)...), func(cause *checks.Finding) bool {
+	return xslices.Filter(e.problems.CausesFromAnyNode(symptom, checks.Fail), func(cause *checks.Finding) bool {
 		isOthersConnection := cause.Peer != "" && cause.Vantage != symptom.Vantage
 		return !isOthersConnection && !slices.ContainsFunc(cause.Effects, isAboutService)
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
@@ -21,8 +22,7 @@ var EvidenceChecks = []string{
 
 // evidence is an index of the findings of a run.
 type evidence struct {
-	// problems holds the failures and unknown results under each of their names.
-	problems map[checks.FindingRef][]*checks.Finding
+	problems *causes.Findings
 	// passed holds the ports, nodes and units that were found in order, and the nodes that respond to something else
 	// than a ping.
 	passed map[checks.FindingRef]bool
@@ -60,7 +60,7 @@ type serviceOnNode struct {
 
 func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *evidence {
 	e := &evidence{
-		problems:          map[checks.FindingRef][]*checks.Finding{},
+		problems:          causes.IndexOf(findings),
 		passed:            map[checks.FindingRef]bool{},
 		isProbing:         map[string]bool{},
 		hasCheckedItself:  map[string]bool{},
@@ -85,11 +85,6 @@ func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *ev
 func (e *evidence) addStatus(finding *checks.Finding) {
 	id, status := finding.Check.ID, finding.Status
 
-	if status == checks.Fail || status == checks.Unknown {
-		for _, name := range fault.NamesOf(finding) {
-			e.problems[name] = append(e.problems[name], finding)
-		}
-	}
 	if finding.Stopped {
 		e.outages = append(e.outages, finding)
 	}
@@ -151,24 +146,21 @@ func (e *evidence) has(trait mark.Trait, node string) bool {
 
 // failures returns the failures that have the name.
 func (e *evidence) failures(name checks.FindingRef) []*checks.Finding {
-	return slices.DeleteFunc(slices.Clone(e.problems[name]), func(finding *checks.Finding) bool { return finding.Status != checks.Fail })
+	return e.problems.Find(name, checks.Fail)
 }
 
 // isIsolated reports whether the probing node reaches no other node. It then claims nothing about the others.
 func (e *evidence) isIsolated(vantage string) bool {
-	return slices.ContainsFunc(e.problems[checks.PingRef(vantage)], func(finding *checks.Finding) bool {
+	return slices.ContainsFunc(e.failures(checks.PingRef(vantage)), func(finding *checks.Finding) bool {
 		isSummaryOfAll := finding.Vantage == "" && finding.Peer == "" && e.isProbing[vantage]
-		return finding.Status == checks.Fail && (finding.Vantage == vantage || isSummaryOfAll)
+		return finding.Vantage == vantage || isSummaryOfAll
 	})
 }
 
 // hasOtherCause reports whether one of the possible causes of a failure has failed too, such as a wrong address.
 func (e *evidence) hasOtherCause(failure *checks.Finding) bool {
-	return slices.ContainsFunc(failure.Needs, func(cause checks.FindingRef) bool {
-		return slices.ContainsFunc(e.failures(cause), func(other *checks.Finding) bool {
-			return other != failure && other.Check.ID != checks.NetworkPingID && (other.Vantage == "" || other.Vantage == failure.Vantage)
-		})
-	})
+	isOther := func(cause *checks.Finding) bool { return cause.Check.ID != checks.NetworkPingID }
+	return len(slices.Collect(e.problems.Causes(failure, isOther, checks.Fail))) > 0
 }
 
 // isReachable reports whether any other node reaches the node. The passes of a large platform are only counted, so a node

@@ -75,7 +75,7 @@ func (j jobOnNode) addOwnFindings() {
 		ports = nil
 	}
 
-	for _, unit := range e.problems[j.Ref(j.node)] {
+	for _, unit := range e.problems.Find(j.Ref(j.node), checks.Fail, checks.Unknown) {
 		switch {
 		case unit.Status == checks.Unknown:
 			j.doubt(unit, j.name+" is starting or stopping")
@@ -90,7 +90,7 @@ func (j jobOnNode) addOwnFindings() {
 	}
 
 	for _, number := range ports {
-		for _, port := range e.problems[checks.LocalPortRef(j.node, number)] {
+		for _, port := range e.problems.Find(checks.LocalPortRef(j.node, number), checks.Fail, checks.Unknown) {
 			// The finding on a moved port has the default number only as an alias.
 			actual := cmp.Or(strings.TrimSuffix(checks.ParseTargetName(port.Target).Port, "/tcp"), strconv.Itoa(number))
 			problem := j.name + " does not respond on port " + actual

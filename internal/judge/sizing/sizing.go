@@ -154,7 +154,7 @@ func (m Minimum) DescribeRoles() string {
 func (m Minimum) Complete(finding checks.Finding) checks.Finding {
 	switch {
 	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
-		finding.Marks.Add(mark.MeetsSmallerMinimum)
+		finding.Marks.Add(mark.KeepsWaiver)
 	case m.HasUnknownRoles && finding.Status == checks.Warn:
 		return m.WithHowToNameRoles(finding)
 	}

@@ -14,6 +14,15 @@ func RefOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref
 // Ref returns a reference to a finding of another module's check, which is known only by its ID.
 func Ref(checkID, target string) checks.FindingRef { return (&checks.Check{ID: checkID}).Ref(target) }
 
+// IsAboutNode reports whether the finding is about the node. A broken connection has two ends, and either may be at
+// fault, so such a finding is only about the end that its target names.
+func IsAboutNode(finding *checks.Finding, node string) bool {
+	if finding.Peer != "" {
+		return RefOf(finding).IsAboutNode(node)
+	}
+	return finding.Node == node
+}
+
 // OwnAddressCauses returns the finding on the node's own line in /etc/hosts, unless the node's address in the topology
 // is known to be right. That line can also fail for reasons that stop no service, such as the order of its names.
 func OwnAddressCauses(scope checks.Scope, node string) []checks.FindingRef {

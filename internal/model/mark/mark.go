@@ -21,14 +21,11 @@ type Trait string
 const (
 	// NotApplicable marks a skip whose check is for another phase, role or system. Nothing is left open by it.
 	NotApplicable Trait = "not applicable"
+	// LacksSetting marks a skip whose check wants a setting that the user has not given.
+	LacksSetting Trait = "lacks a setting"
 	// EndsOtherUse marks a finding whose fix frees a machine for Carbonio, such as by stopping a web server. No other
 	// change is offered for a machine that has another use.
 	EndsOtherUse Trait = "ends another use"
-	// FromLatestAttempts marks a problem of mail that the latest attempts show, but the totals of the queue and of the
-	// log do not.
-	FromLatestAttempts Trait = "from the latest attempts"
-	// OfOriginatingFilter marks a problem of the port on which amavis takes the mail of the platform's own users.
-	OfOriginatingFilter Trait = "of the originating filter"
 	// DeferredOutgoingMail marks the queue of an MTA that has deferred mail for the Internet, and has sent none since.
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
 	// NoLoginSucceeds marks the logins of each node if some have failed, and no node has logged a success since the first of them.
@@ -39,6 +36,9 @@ const (
 	ForbidsFlush Trait = "forbids a flush"
 	// HeadsItsEffects marks a warning about an observed cause. The problems that name it join its entry, and keep their statuses.
 	HeadsItsEffects Trait = "heads its effects"
+	// OutOfService marks a warning whose target does not work at present, but may recover by itself. It passes its causes on to
+	// the problems that name it.
+	OutOfService Trait = "out of service"
 	// RefusesWebmail marks a failure because of which an MTA refuses the mail of webmail.
 	RefusesWebmail Trait = "refuses mail from webmail"
 	// HasLostItsPort marks the failure of a unit whose port another program holds. A response there shows nothing about the unit.
@@ -62,13 +62,6 @@ const (
 	HasStandby Trait = "has a standby"
 	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.
 	OfServedCertificate Trait = "of a served certificate"
-	// ServesOwnCertificate and ServesOtherCertificate mark a request to the public name, by whose certificate it got.
-	ServesOwnCertificate   Trait = "serves the proxy's certificate"
-	ServesOtherCertificate Trait = "serves another certificate"
-	// ServesGoodCertificate is added to ServesOtherCertificate if that certificate is current, and valid for the public name.
-	ServesGoodCertificate Trait = "serves a good certificate"
-	// ServesOwnCertificateForIMAP is added to ServesOtherCertificate if IMAP at the public name still has the proxy's own.
-	ServesOwnCertificateForIMAP Trait = "serves the proxy's certificate for IMAP"
 	// OfServedNames marks a problem of the names in the certificate that a proxy presents.
 	OfServedNames Trait = "of the served names"
 	// InTransition marks the unknown state of a unit that is starting or stopping. It explains failures as if it were one.
@@ -82,18 +75,12 @@ const (
 	OnlyShowsResult Trait = "only shows the result"
 	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
 	SparesClusters Trait = "spares the clusters"
-	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
-	MeetsSmallerMinimum Trait = "meets a smaller minimum"
-	// WasFalseAlarm marks a pass for which an earlier release may have reported a problem.
-	WasFalseAlarm Trait = "was a false alarm"
 	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
 	FailsEveryRole Trait = "fails every role"
 	// OtherNodeMayServe marks a problem that matters only for a role, which another node of a list of names could take.
 	OtherNodeMayServe Trait = "another node may serve"
 	// AsksForNewHostname marks a problem whose fix leaves it to the administrator to correct the machine's name.
 	AsksForNewHostname Trait = "asks for a new hostname"
-	// WasWarning marks a failure that earlier releases reported as a warning.
-	WasWarning Trait = "was a warning"
 	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.
 	StopsAnsibleInstallation Trait = "stops an installation with Ansible"
 	// StopsManualInstallation marks a problem that Carbonio's playbook corrects by itself.
@@ -106,6 +93,29 @@ const (
 	// AboutWaiver marks a warning that is about a waiver, and not about the check under which it is reported.
 	AboutWaiver Trait = "about a waiver"
 )
+
+// The traits that keep the waivers which were written for earlier releases at their exit status.
+const (
+	// CountsAsSymptom marks a problem that is covered with its causes, although a waiver can also name it. Release 0.4.0 did not
+	// report it, so its waivers name only those causes.
+	CountsAsSymptom Trait = "counts as a symptom"
+	// KeepsWaiver marks a pass for which an earlier release may have reported a problem, by mistake or by asking for a larger
+	// size. Its waiver is not reported as stale, which would fail a run with --fail-on warn.
+	KeepsWaiver Trait = "keeps a waiver"
+	// WasWarning marks a failure that a waiver for a warning covers. Earlier releases only warned: up to 0.8.0 of lines that
+	// cloud-init removes, up to 0.7.0 of most sizes below the floors, and up to 0.6.0 of a mynetworks without the node.
+	WasWarning Trait = "was a warning"
+)
+
+// A PublicCertificate is what a request to the public name has got.
+type PublicCertificate struct {
+	// IsOwn is set for the certificate of a proxy. Any other comes from a balancer that ends TLS.
+	IsOwn bool
+	// IsGood is set if that other certificate is current, and valid for the public name.
+	IsGood bool
+	// IsOwnForIMAP is set if IMAP at the public name still has the proxy's certificate.
+	IsOwnForIMAP bool
+}
 
 // An Omission is something that a finding has left unchecked, although it may keep the node from serving users.
 type Omission struct {
@@ -130,10 +140,14 @@ type Obstacle struct {
 	IsReportedHere bool
 }
 
-// A Recovery belongs to a problem that rests only on a unit's past, such as a log line or a count of restarts.
-type Recovery struct {
-	Unit string
-	// Finding is the checks.Finding that replaces the problem if the unit works in its cluster. That package imports this one.
+// A Revision is the finding that replaces a problem if another module finds what the problem's own judge cannot see. It has
+// one of the two conditions.
+type Revision struct {
+	// IfWorking is a unit that must work in its cluster. The problem rests only on its past, such as a count of restarts.
+	IfWorking string
+	// IfStopped is the ID of a check with which the same node must have found a cluster stopped.
+	IfStopped string
+	// Finding is a checks.Finding. That package imports this one.
 	Finding any
 }
 

@@ -18,17 +18,24 @@ const (
 	SawNothing Trait = "saw nothing"
 	// EndsProblem marks a skip that has seen enough to show that an earlier problem of its check is gone.
 	EndsProblem Trait = "ends a problem"
-	// HidesProblem marks a skip that stands for a problem which "outages" leaves to a full run. It has that problem's headline.
-	HidesProblem Trait = "hides a problem"
-	// ShowsNoOutage marks a skip that stands for a lesser problem of a cluster. It ends an earlier outage, and nothing else.
-	ShowsNoOutage Trait = "shows no outage"
-	// HidesFailure marks such a skip if the lesser problem is a failure, such as a member that is down.
-	HidesFailure Trait = "hides a failure"
 	// SeveralLeaders marks a split cluster. That is as urgent as an outage, although nothing has stopped.
 	SeveralLeaders Trait = "has several leaders"
 	// OfSilentProgram marks the problem of a port whose program has answered no probe.
 	OfSilentProgram Trait = "of a silent program"
 )
+
+// Hidden describes the problem for which a skip stands, because "outages" leaves it to a full run. The skip has its headline.
+type Hidden struct {
+	IsFailure bool
+	// ShowsNoOutage is set for a lesser problem of a cluster. It ends an earlier outage, and nothing else.
+	ShowsNoOutage bool
+}
+
+// Hidden returns nil unless the finding is such a skip.
+func (s Set) Hidden() *Hidden { return s.read().hidden }
+
+// SetHidden sets the problem for which the finding stands.
+func (s *Set) SetHidden(hidden Hidden) { s.detach().hidden = &hidden }
 
 // A Spare is the redundancy of one cluster or role.
 type Spare struct {

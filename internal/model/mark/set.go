@@ -17,7 +17,9 @@ type content struct {
 	reminder *Reminder
 	guess    *Guess
 	reserve  *Reserve
-	recovery *Recovery
+	revision *Revision
+	hidden   *Hidden
+	public   *PublicCertificate
 	headline Headline
 	reading  any
 
@@ -141,11 +143,11 @@ func (s Set) Reserve() *Reserve { return s.read().reserve }
 // SetReserve sets the free space that the finding warns about.
 func (s *Set) SetReserve(reserve Reserve) { s.detach().reserve = &reserve }
 
-// Recovery returns nil unless the finding rests only on a unit's past.
-func (s Set) Recovery() *Recovery { return s.read().recovery }
+// Revision returns nil unless the findings of other modules may replace this one.
+func (s Set) Revision() *Revision { return s.read().revision }
 
-// SetRecovery sets what holds if that unit works now.
-func (s *Set) SetRecovery(recovery Recovery) { s.detach().recovery = &recovery }
+// SetRevision sets what replaces the finding, and when.
+func (s *Set) SetRevision(revision Revision) { s.detach().revision = &revision }
 
 // CrashLines returns, by unit, the errors with which programs of the probing node have just crashed.
 func (s Set) CrashLines() map[string][]string { return s.read().crashLines }
@@ -171,6 +173,12 @@ func (s Set) Certificate() string { return s.read().certificate }
 
 // SetCertificate sets the fingerprint of that certificate.
 func (s *Set) SetCertificate(fingerprint string) { s.detach().certificate = fingerprint }
+
+// PublicCertificate returns nil unless the finding has seen whose certificate the visitors of the public name get.
+func (s Set) PublicCertificate() *PublicCertificate { return s.read().public }
+
+// SetPublicCertificate sets what they get.
+func (s *Set) SetPublicCertificate(public PublicCertificate) { s.detach().public = &public }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }

@@ -18,7 +18,7 @@ var platformChecks = []string{checks.MeshMembersID, checks.NetworkPingID}
 // name the members at fault. LDAP has neither a quorum nor a leader.
 var clusterChecks = map[platform.Component][]string{
 	platform.ComponentDatabase:  {checks.PostgresLeaderID, checks.PostgresAgreementID, "postgres.paused", "postgres.service", "postgres.writes"},
-	platform.ComponentKafka:     {"kafka.quorum", "kafka.controller", "kafka.tolerance", checks.KafkaBrokersID},
+	platform.ComponentKafka:     {"kafka.quorum", "kafka.controller", "kafka.partitions", "kafka.tolerance", checks.KafkaBrokersID},
 	platform.ComponentZooKeeper: {"zookeeper.mode"},
 }
 

@@ -71,10 +71,14 @@ func LeaveToFullRun(finding checks.Finding) checks.Finding {
 	return skip.Shows(finding.Effects...)
 }
 
-// HideProblem is like [LeaveToFullRun] for a problem that the run has found. Its subject then gets no tick.
-func HideProblem(problem checks.Finding) checks.Finding {
+// HideProblem is like [LeaveToFullRun] for a problem that the run has found. Its subject then gets no tick. If the check would
+// have seen an outage, the skip also ends an earlier one.
+func HideProblem(problem checks.Finding, seesOutages bool) checks.Finding {
 	skip := LeaveToFullRun(problem)
-	skip.Marks.Add(mark.HidesProblem)
+	skip.Marks.SetHidden(mark.Hidden{
+		IsFailure:     problem.Status == checks.Fail,
+		ShowsNoOutage: seesOutages && problem.Status != checks.Unknown,
+	})
 
 	// The check's headline states a fault, so it does not apply to an unknown result.
 	headline := problem.Marks.Headline()
