@@ -241,14 +241,14 @@ func TestHTMLContents(t *testing.T) {
 func TestHTMLLeadsWithTheAnswer(t *testing.T) {
 	r := clusteredReport()
 	r.Run.Notes = []string{"a remark on the run"}
-	r.Coverage.Skipped = map[string]int{notConfiguredPrefix + "s3": 1}
+	r.Findings = append(r.Findings, newResult(newSkipForFlag("directory.canary", "canary"), nil))
 	page := htmlBody(t, r)
 
 	assert.Equal(t, []string{"platform", "problems", "warnings", "facts"}, findAll(`<section id="([^"]+)">`, page))
 	assert.Equal(t, []string{"nodes", "network", "all-checks", "about"}, findAll(`<section id="([^"]+)" class="folded"><details>`, page))
 
 	unfolded, folded, _ := strings.Cut(page, `class="folded"`)
-	for _, text := range []string{"a remark on the run", "settings: s3", "carbonio-check " + r.Run.Tool} {
+	for _, text := range []string{"a remark on the run", "settings: --canary", "carbonio-check " + r.Run.Tool} {
 		assert.NotContains(t, unfolded, text)
 		assert.Contains(t, folded, text)
 	}

@@ -145,7 +145,7 @@ func newJUnitReport(report Report) junitReport {
 
 	if hasCheckedNothing(report) {
 		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report.Coverage.Skipped)))
+		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report)))
 	}
 
 	for _, suite := range suites {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -119,6 +120,15 @@ func newFinding(status checks.Status, id, target, format string, args ...any) ch
 		finding.Sources = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
 	}
 	return finding
+}
+
+// newSkipForFlag returns the finding that the runner makes for a check that lacks its flag.
+func newSkipForFlag(id, flag string) checks.Finding {
+	skip := newFinding(checks.Skip, id, "", "not configured: --%s", flag)
+	skip.Check = new(*skip.Check)
+	skip.Check.Wants = &checks.Setting[bool]{Flag: flag}
+	skip.Marks.Add(mark.LacksSetting)
+	return skip
 }
 
 // withNodeOfTarget returns the finding with the node that the runner would take from its target.
@@ -431,7 +441,7 @@ func subsetScenario() scenario {
 
 	fixture.run.Asked = []string{"directory"}
 	fixture.pass("directory.csn", 1)
-	fixture.add(newFinding(checks.Skip, "directory.canary", "", "not configured: --canary"))
+	fixture.add(newSkipForFlag("directory.canary", "canary"))
 	return fixture
 }
 

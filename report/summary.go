@@ -10,15 +10,13 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
-
-// notConfiguredPrefix starts the reason for skipping a check that lacks a setting.
-const notConfiguredPrefix = "not configured: "
 
 // verdictHeadline returns the verdict in capitals, such as "NOT READY".
 func verdictHeadline(report Report) string {
@@ -113,7 +111,7 @@ func explainCounts(report Report) string {
 // addLesserCounts returns the parts about the failures, followed by the counts of all other results.
 func addLesserCounts(report Report, parts []string) string {
 	if report.Verdict == runner.VerdictNothingChecked {
-		return explainNothingChecked(report.Coverage.Skipped)
+		return explainNothingChecked(report)
 	}
 
 	overview := report.overview()
@@ -142,8 +140,8 @@ func addLesserCounts(report Report, parts []string) string {
 }
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.
-func explainNothingChecked(skipCounts map[string]int) string {
-	reasons := skipReasonsByFrequency(skipCounts)
+func explainNothingChecked(report Report) string {
+	reasons := skipReasonsByFrequency(report.Coverage.Skipped)
 	if len(reasons) == 0 {
 		return "nothing was requested"
 	}
@@ -151,7 +149,8 @@ func explainNothingChecked(skipCounts map[string]int) string {
 	reasons = reasons[:min(len(reasons), 2)]
 
 	// A second setting is of no use without the first.
-	if xslices.All(reasons, func(reason string) bool { return strings.HasPrefix(reason, notConfiguredPrefix) }) {
+	ofSettings := xslices.Map(report.skipsForSettings(), func(skip Result) string { return skip.Message })
+	if len(cluster.Difference(reasons, ofSettings)) == 0 {
 		return reasons[0]
 	}
 	return strings.Join(reasons, "; ")
@@ -164,16 +163,21 @@ func skipReasonsByFrequency(skipCounts map[string]int) []string {
 	})
 }
 
+// skipsForSettings returns the results of the checks that lack the setting that they want.
+func (r Report) skipsForSettings() []Result {
+	return xslices.Filter(r.Findings, func(result Result) bool { return result.lacksSetting })
+}
+
 // listMissingSettings returns the flags and settings whose absence made checks skip, separated by commas.
 func listMissingSettings(report Report) string {
-	var names []string
-	for _, reason := range slices.Sorted(maps.Keys(report.Coverage.Skipped)) {
-		if setting, ok := strings.CutPrefix(reason, notConfiguredPrefix); ok {
-			name, _, _ := strings.Cut(setting, " ")
-			names = append(names, name)
+	names := xslices.Map(report.skipsForSettings(), func(skip Result) string {
+		setting := skip.checkDefinition().Wants.About()
+		if setting.Flag != "" {
+			return "--" + setting.Flag
 		}
-	}
-	return strings.Join(names, ", ")
+		return setting.Key
+	})
+	return strings.Join(xslices.SortedUnique(names), ", ")
 }
 
 // describeDuration returns how long the run took, such as "1.2 s" or "0.4 s, interrupted".

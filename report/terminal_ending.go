@@ -237,23 +237,22 @@ func (p *terminalPage) drawRemoteExamples() {
 
 // drawHowToCheckSomething draws an example of the setting that the checks lack, or else how to find other checks.
 func (p *terminalPage) drawHowToCheckSomething(report Report) {
-	for _, result := range report.Findings {
-		wanted := result.checkDefinition().Wants
-		if wanted == nil || !strings.HasPrefix(result.Message, notConfiguredPrefix) || p.term.Brief {
-			continue
-		}
-
-		if setting := wanted.About(); setting.Flag != "" {
-			p.WriteParagraph(2, 4, plainSpan("To run "+result.Check+", add"), commandSpan(" --"+setting.Flag))
-		} else {
-			p.WriteParagraph(2, 4, plainSpan("Write a file like this one, and pass it with -c:"))
-			for _, line := range formatSample(setting) {
-				p.WriteLine(4, commandSpan(line))
-			}
-		}
+	skips := report.skipsForSettings()
+	if len(skips) == 0 || p.term.Brief {
+		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
 		return
 	}
-	p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
+
+	setting := skips[0].checkDefinition().Wants.About()
+	if setting.Flag != "" {
+		p.WriteParagraph(2, 4, plainSpan("To run "+skips[0].Check+", add"), commandSpan(" --"+setting.Flag))
+		return
+	}
+
+	p.WriteParagraph(2, 4, plainSpan("Write a file like this one, and pass it with -c:"))
+	for _, line := range formatSample(setting) {
+		p.WriteLine(4, commandSpan(line))
+	}
 }
 
 // formatSample returns the lines of a YAML file that has only the setting's sample, without its comments.

@@ -352,5 +352,5 @@ func TestHeaderCountsTheNodesItDescribes(t *testing.T) {
 
 // If nothing was checked, the most frequent reasons come first.
 func TestWhyNothingWasChecked(t *testing.T) {
-	require.Equal(t, "b; a", explainNothingChecked(map[string]int{"a": 2, "b": 3, "c": 2}))
+	require.Equal(t, "b; a", explainNothingChecked(Report{Coverage: runner.Coverage{Skipped: map[string]int{"a": 2, "b": 3, "c": 2}}}))
 }

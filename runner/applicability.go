@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
@@ -34,10 +35,25 @@ type exclusion struct {
 	reason string
 	// isForOthers is set if the check is for another phase, role or kind of platform, and so leaves nothing open.
 	isForOthers bool
+	// lacksSetting is set if the check would run with the setting that it wants.
+	lacksSetting bool
+}
+
+// notConfigured returns the exclusion of a check whose required setting the user has not given.
+func notConfigured(required checks.AnySetting) exclusion {
+	info := required.About()
+	name := info.Key + " in the configuration (-c)"
+	if info.Flag != "" {
+		name = "--" + info.Flag
+	}
+	return exclusion{reason: "not configured: " + name, lacksSetting: true}
 }
 
 func (e exclusion) finding(check *checks.Check, node string) checks.Finding {
 	skip := check.Skip(checks.Unobserved(node), "", "%s", e.reason)
+	if e.lacksSetting {
+		skip.Marks.Add(mark.LacksSetting)
+	}
 	if e.isForOthers {
 		return pernode.NotApplicable(skip)
 	}
@@ -78,7 +94,7 @@ func (v probingNode) exclusionOf(
 	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope), v.triesSetting(check, scope):
 		return exclusion{}
 	case check.Wants != nil && soleserver.MayBe(scope, v.Node) && !check.Wants.Given(scope):
-		return exclusion{reason: notConfiguredReason(check.Wants)}
+		return notConfigured(check.Wants)
 	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown(), soleserver.MayBe(scope, v.Node):
 		return exclusion{reason: "the components of this node are unknown without an inventory (-i)"}
 	}

@@ -171,7 +171,7 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	case check.Wants != nil && check.Wants.Given(c.run.Scope) && len(check.Components) == 0:
 		return check.Skip(basis, "", "the configuration names nothing to check on this node")
 	case check.Wants != nil:
-		return check.Skip(basis, "", "%s", notConfiguredReason(check.Wants))
+		return notConfigured(check.Wants).finding(check, node)
 	case c.allProbesPlanned(module, check, node):
 		// If all nodes are known, a probe has no targets only because the platform lacks what it examines.
 		return exclusion{reason: "nothing to check", isForOthers: c.run.Scope.Topology.IsMembershipKnown()}.finding(check, node)
@@ -202,13 +202,4 @@ func (c *findingCollector) emptyDerivedCheckFinding(check *checks.Check, node st
 		}
 	}
 	return check.Skip(checks.Unobserved(node), "", "nothing to check")
-}
-
-// notConfiguredReason returns the reason for skipping a check whose required setting the user has not given.
-func notConfiguredReason(required checks.AnySetting) string {
-	info := required.About()
-	if info.Flag != "" {
-		return "not configured: --" + info.Flag
-	}
-	return "not configured: " + info.Key + " in the configuration (-c)"
 }

@@ -435,7 +435,7 @@ func TestCheckWithRequiredSetting(t *testing.T) {
 	assert.NotEmpty(t, skipReasonFor(check, named, scopeWith(false, platform.ComponentMTA), testScope.Self()))
 
 	key := &checks.Setting[string]{Key: "s3", Doc: "d"}
-	assert.Equal(t, "not configured: s3 in the configuration (-c)", notConfiguredReason(key))
+	assert.Equal(t, "not configured: s3 in the configuration (-c)", notConfigured(key).reason)
 }
 
 // The verdict shows whether it covers all checks or only some.

@@ -145,9 +145,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 			units = append(units, strings.TrimSuffix(usage.Unit, ".service"))
 			gotLines = append(gotLines,
 				checks.Textf("%d of %d file descriptors in use by %s (PID %d)", usage.Open, usage.Limit, usage.Process, usage.PID))
-			if steps := usage.remedy(); !strings.Contains(remedy.String(), steps.String()) {
-				remedy = remedy.Then(steps)
-			}
+			remedy = xslices.AppendMissing(remedy, usage.remedy()...)
 		}
 	}
 
