@@ -9,6 +9,8 @@ import (
 
 // A Module checks one subject, such as hosts, dns or network. It has no state.
 type Module struct {
+	// What the module checks. It needs Name and Checks.
+
 	// Name is the module's name, such as "dns". The ID of each of its checks starts with this name.
 	Name string
 	// Topic names what the module checks, to follow "cannot check" in the subject of a message: "DNS", "the disks".
@@ -18,6 +20,9 @@ type Module struct {
 	Checks []*Check
 	// Settings are the values that a user can change for this module.
 	Settings []AnySetting
+
+	// Its functions, in the order of a run. Most modules have only Judge.
+
 	// AddFacts adds the module's observations about the names and addresses of nodes to facts. It is optional, and runs
 	// before any judge; see [Scope.Identity].
 	AddFacts func(Scope, Observations, Facts)
@@ -36,6 +41,8 @@ type Module struct {
 	// Summarize returns the subject's line of facts, such as "Etc/UTC, accurate to 0.1ms", or "" if the run has seen none.
 	// It is optional. It receives the module's findings as they are published, and the clusters of all modules.
 	Summarize func(Scope, []Finding, []Cluster) string
+
+	// How reports show its findings. Most modules set only FoldsValues.
 
 	// Local is set if each node checks only itself. A report then blames the node that made a finding, even if the
 	// finding is about another node. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
@@ -80,6 +87,8 @@ const (
 // A Check describes one requirement that carbonio-check verifies.
 // The commands "list" and "explain", the reports and the reference pages are all generated from these descriptions.
 type Check struct {
+	// What users read. Every check has an ID, a Title, a Why and a Remedy.
+
 	// ID is the module's name, a dot and the check's own name, such as "dns.forward".
 	ID string
 	// Title states the condition under which the check passes: "Every node resolves on every resolver".
@@ -97,6 +106,9 @@ type Check struct {
 	Remedy Remedy
 	// Sources cite the documents that state the requirement.
 	Sources []platform.Source
+
+	// Where the check applies. The default is everywhere.
+
 	// Phases limits the check to nodes in one of these phases. If it is empty, the check applies in all phases.
 	Phases []Phase
 	// ReportsStage is set on the check that reports a partial stage of the installation. It applies in that stage whatever
@@ -109,6 +121,8 @@ type Check struct {
 	// NeedsNode is set on a check that a remote run leaves out; see [Vantage.IsRemote]. It names what is then not
 	// checked, such as "HAProxy".
 	NeedsNode string
+
+	// What it is judged from. Most checks have only Probes.
 
 	// Probes collect the data that the check is judged from. If a user selects only this check, only these probes run.
 	// If the judge returns no finding, the check is skipped when the probes had nothing to examine, and is unknown
@@ -130,6 +144,8 @@ type Check struct {
 	// Wants is a setting that only the user can supply and without which there is nothing to probe,
 	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting
+
+	// What its findings carry, and how reports treat them. All of this is optional.
 
 	// Clusters is set if this check also describes a replicated service, by returning a [Cluster].
 	// Other modules use those descriptions to work out how many more nodes the platform can lose.

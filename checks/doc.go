@@ -4,6 +4,22 @@
 // it reads no clock, file or network. Only JSON passes from one to the other, so a judge cannot tell a live run from
 // last week's file, and it treats one node like fifteen.
 //
+// # The core
+//
+// The package is large, but a module needs only these names, as the example shows:
+//
+//   - [Module], [Check] and [Fixf], to declare what it checks and how to fix that;
+//   - [NewLocalProbe] or [Probe], and [Host], to collect the data;
+//   - [Scope] and [Observations], which its judge receives;
+//   - [Check.Pass], [Check.Warn] and [Check.Fail], which return a [Finding].
+//
+// Most other names serve this project's own modules, or are deprecated.
+//
+// # The directories below
+//
+// These ten are libraries that the modules share: carbonio, checkstest, cluster, firewall, fix, identity, packages, peer,
+// shell and systemd. Every other directory, such as dns or kafka, is the module of one subject. No module imports another.
+//
 // # Declaring a module
 //
 // A [Module] covers one subject, such as dns or kafka. It lists its checks and settings, and has a judge.

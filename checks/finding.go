@@ -31,6 +31,8 @@ var Statuses = []Status{Pass, Skip, Warn, Unknown, Fail}
 // A Finding is the result of one check on one target, as observed from one node.
 // Judges create findings with the methods of [Check], and refine them with the methods of Finding.
 type Finding struct {
+	// The result. Every judge fills it in, with methods such as [Check.Fail], [Finding.Got] and [Finding.WithRemedy].
+
 	Check  *Check
 	Target string
 	// Vantage is the node that made the observation. It is empty for a finding about the whole platform.
@@ -55,6 +57,8 @@ type Finding struct {
 	Remedy Remedy
 	// Sources cite the requirement. If a judge leaves them empty, the check's sources apply.
 	Sources []platform.Source
+
+	// How the finding relates to others, and to the users. Most judges need only [Finding.CausedBy].
 
 	// Needs lists possible causes of this finding, in addition to the checks in [Check.Needs]. A listed finding becomes
 	// the cause only if it fails. Normally the same node must have made both findings. That rule is relaxed for
@@ -81,6 +85,8 @@ type Finding struct {
 	// Effects are what the finding shows about the services that people use; see [Finding.Shows].
 	Effects []userservice.Effect
 
+	// What reports show apart from the entries.
+
 	// Checklist is set on a warning that is a manual step of an upgrade. Reports list such steps together.
 	Checklist checklist.Item
 
@@ -89,6 +95,8 @@ type Finding struct {
 	// Notes are remarks that need no action, such as what the probe could not see. Reports show each once, beside the
 	// verdict, whatever the finding's status. They are written like a message.
 	Notes []string
+
+	// The programs that the finding is about.
 
 	// Units names the systemd units, without a suffix, to whose incident the finding belongs. They run on Node, or on
 	// Vantage if Node is empty. Reports show the problems of one unit as one entry, whatever their statuses and causes.
@@ -99,9 +107,13 @@ type Finding struct {
 	// to the administrator but are no part of a fingerprint, the state, a metric or a notification.
 	ErrorLines []string
 
+	// For this project's own modules.
+
 	// Marks are further facts that this project's own modules state for the diagnosis. Its content is not promised, and
 	// may change in any release.
 	Marks mark.Set
+
+	// The runner's conclusions and records. A judge leaves them alone.
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef

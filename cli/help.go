@@ -26,7 +26,7 @@ const subjectsTopic = "subjects"
 const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
 	"mail and contacts no external host, so it can be repeated every few minutes. It also fails if another program of " +
 	"Carbonio is down, if Consul has no leader, or if a PostgreSQL, Kafka or ZooKeeper cluster that this node belongs to has " +
-	"stopped or has two leaders."
+	"stopped, refuses writes or has two leaders."
 
 // addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
 // only as arguments of the root command.

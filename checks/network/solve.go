@@ -7,15 +7,18 @@ import (
 	"slices"
 )
 
-// A faultKind is a type of network fault. The diagnosis looks for the kinds in the order of their constants.
+// A faultKind is a type of network fault. The diagnosis looks for the kinds in the order of their constants. Each fault becomes a
+// group, whose target is given in quotes. A blamed node with a wrong address or netmask keeps that target.
 type faultKind int
 
 const (
-	faultDuplicateAddress faultKind = iota // Another machine has a node's address.
-	faultNodeDown                          // Nothing gets through to a node or from it.
-	faultPartition                         // Groups of nodes do not reach each other.
-	faultPlatformWide                      // Some kind of traffic is blocked between all nodes.
-	faultAtNode                            // One node, or its firewall, is involved in all the failures.
+	faultDuplicateAddress faultKind = iota // Another machine has a node's address: "address on NODE".
+	faultNodeDown                          // Nothing gets through to a node or from it: "NODE".
+	faultPartition                         // Groups of nodes do not reach each other: "groups of nodes".
+	faultPlatformWide                      // Some kind of traffic is blocked between all nodes: "all nodes".
+	// One node, or its firewall, is involved in all the failures: "firewall on NODE", "route on NODE", "packet loss on NODE",
+	// "connections on NODE", "link on NODE" for large packets, "NODE:PORT", or "NODE and NODE" if either could be at fault.
+	faultAtNode
 )
 
 // A networkFault is one explanation for failed traffic.

@@ -19,9 +19,9 @@ import (
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
-// exceptions are a unit in transition, and a warning that sets MayBeConsequence, such as "no space left" in a log. An
-// outage, such as a lost quorum, is not hidden: it names its root cause but stays a failure, unless all
-// its causes are units in transition.
+// exceptions are a unit in transition, and a warning that sets MayBeConsequence, such as "no space left" in a log. A
+// warning may also be a link in the chain; see [causes.PassesOn]. An outage, such as a lost quorum, is not hidden: it
+// names its root cause but stays a failure, unless all its causes are units in transition.
 //
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
 // the members, and one group finding about the file. The group becomes the cause of its members, including those

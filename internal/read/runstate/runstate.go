@@ -21,9 +21,13 @@ type State string
 
 // The states.
 const (
-	Stopped  State = "stopped"
+	// Stopped is a program that is in none of the other states.
+	Stopped State = "stopped"
+	// Starting is a program whose unit is queued, starting or stopping, or that waits for a limited time; see [Reason].
 	Starting State = "starting"
-	Running  State = "running"
+	// Running is a program that neither starts nor crashes, and whose unit is active or whose process zmcontrol has started.
+	Running State = "running"
+	// Crashing is a program that has failed, has died at its start, repeats one error, or is in a restart loop.
 	Crashing State = "crashing"
 )
 
