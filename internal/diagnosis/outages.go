@@ -42,7 +42,7 @@ func (d *diagnosis) keepOnlyOutages() {
 		}
 	}
 	for _, problem := range urgent {
-		filter.isKept[problem] = true
+		filter.keep(problem)
 	}
 	filter.keepConsequences(problems)
 
@@ -66,11 +66,11 @@ func (f outageFilter) isUrgent(problem *checks.Finding) bool {
 	hurts := func(effect userservice.Effect) bool { return harmOfEffect(effect) == hurtsUsers }
 
 	switch {
-	case problem.Sums, !f.d.IsReported(*problem):
+	case !f.d.IsReported(*problem):
 		return false
 	case problem.Stopped, problem.Marks.Has(mark.SeveralLeaders):
 		return true
-	case outages.IsClusterCheck(problem.Check.ID):
+	case outages.IsClusterCheck(problem.Check.ID), problem.Sums:
 		return slices.ContainsFunc(problem.Effects, hurts)
 	case len(problem.Effects) > 0:
 		return true
@@ -83,19 +83,29 @@ func (f outageFilter) isUrgent(problem *checks.Finding) bool {
 	return problem.Status != checks.Unknown || len(slices.Collect(standbys)) == 0
 }
 
-// keepWithCauses keeps a problem, and all that may explain it or head its entry.
+// keep keeps a problem, and the warnings that may head its entry.
+func (f outageFilter) keep(problem *checks.Finding) {
+	f.isKept[problem] = true
+	for _, warning := range f.index.CausesFromAnyNode(problem, checks.Warn) {
+		f.isKept[warning] = f.isKept[warning] || warning.Marks.Has(mark.HeadsItsEffects)
+	}
+}
+
 func (f outageFilter) keepWithCauses(problem *checks.Finding) {
 	if f.isKept[problem] {
 		return
 	}
-	f.isKept[problem] = true
 
-	for cause := range f.index.Explanations(problem, causes.Any) {
+	f.keep(problem)
+	for _, cause := range f.findCauses(problem) {
 		f.keepWithCauses(cause)
 	}
-	for _, warning := range f.index.CausesFromAnyNode(problem, checks.Warn) {
-		f.isKept[warning] = f.isKept[warning] || warning.Marks.Has(mark.HeadsItsEffects)
-	}
+}
+
+// findCauses returns the problems under which a problem may be folded, including its group.
+func (f outageFilter) findCauses(problem *checks.Finding) []*checks.Finding {
+	groups := xslices.Filter(f.index.Find(problem.Whole, checks.Fail), func(named *checks.Finding) bool { return named.Sums })
+	return slices.AppendSeq(groups, f.index.Explanations(problem, causes.Any))
 }
 
 // keepConsequences keeps each of the problems that will be folded under a kept one, and so adds no entry.
@@ -108,7 +118,7 @@ func (f outageFilter) keepConsequences(problems []*checks.Finding) {
 	for isGrowing := true; isGrowing; {
 		isGrowing = false
 		for _, problem := range problems {
-			if !isFolded[problem] && canBeConsequence(problem) && len(slices.Collect(f.index.Explanations(problem, folds))) > 0 {
+			if !isFolded[problem] && canBeConsequence(problem) && slices.ContainsFunc(f.findCauses(problem), folds) {
 				isFolded[problem], f.isKept[problem], isGrowing = true, true, true
 			}
 		}

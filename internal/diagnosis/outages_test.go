@@ -25,6 +25,7 @@ func TestWhatOutagesKeeps(t *testing.T) {
 	standby.Marks.Add(mark.HasStandby)
 	starting := newFinding(checks.Unknown, "postgres.service")
 	starting.Marks.Add(mark.InTransition)
+	group := ping.AsGroup()
 	quorum := failure(checks.MeshLeaderID, ping).AsOutage()
 
 	for name, test := range map[string]struct {
@@ -48,6 +49,10 @@ func TestWhatOutagesKeeps(t *testing.T) {
 			findings: []checks.Finding{quorum, ping, standby},
 			waived:   checks.NetworkPingID,
 			want:     []string{checks.MeshLeaderID, checks.NetworkPingID},
+		},
+		"the members without which a group would be dropped": {
+			findings: []checks.Finding{failure(core, group), group, failure(ofCluster).InGroup(group)},
+			want:     []string{core, checks.NetworkPingID, ofCluster},
 		},
 		"the cause of a failure": {findings: []checks.Finding{failure(core, record), record}, want: []string{core, further}},
 		"not the cause of a waived one": {
