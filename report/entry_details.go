@@ -89,9 +89,17 @@ func (d describer) limitRows(rows []detailRow) []detailRow {
 // relatedRows returns a row for each line below the entry's headline, with up to maxNames names in each list.
 // The units that have the headline's error share one row.
 func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
+	risks := d.describeRisks(entry)
+	isRisk := func(line *entryLine) bool { return slices.Contains(risks, line.message) }
+	isTooBusy := func(line *entryLine) bool { return line.results[0].isTooBusy() }
+
 	var rows []detailRow
 	for _, relation := range incident.Relations {
-		lines := entry.linesRelatedAs(relation)
+		lines := slices.DeleteFunc(entry.linesRelatedAs(relation), isRisk)
+		if busy := xslices.Filter(lines, isTooBusy); len(busy) > 0 {
+			rows = append(rows, detailRow{label: labelEffect, text: d.summarizeOverload(entry.withLines(busy))})
+			lines = slices.DeleteFunc(lines, isTooBusy)
+		}
 		if relation == incident.SameError && len(lines) > 0 {
 			rows = append(rows, detailRow{label: labelAlso, text: "the same error affects " + d.listTargets(resultsOfLines(lines), maxNames)})
 			continue

@@ -56,7 +56,9 @@ type headlineGroup struct {
 func (d describer) groupAround(lead Result, results []Result) headlineGroup {
 	group := headlineGroup{problem: lead.newsHeadline().Problem}
 	for result := range xslices.Pointers(results) {
-		if result.Check != lead.Check || result.newsHeadline().Problem != group.problem {
+		// The members of a group also name the nodes at the other end.
+		isMember := result.CausedBy != nil && *result.CausedBy == lead.ref()
+		if result.Check != lead.Check || isMember || result.newsHeadline().Problem != group.problem {
 			continue
 		}
 

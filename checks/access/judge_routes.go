@@ -71,8 +71,13 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 
 	for _, handler := range faulty {
 		finding = finding.CausedBy(handler.causes(scope)...)
-		if mailstore := handler.mailstore(scope); mailstore != "" && handler.returnsError() {
+
+		switch mailstore := handler.mailstore(scope); {
+		case mailstore == "":
+		case handler.returnsError():
 			finding = fault.FailsRequests.On(mailstore).Mark(finding)
+		case len(faulty) == 1:
+			finding = fault.MarkContact(finding, mailstore, int(handler.Address.Port()), handler.Contact)
 		}
 	}
 	return finding.Got("%s", english.ListUpTo(xslices.Map(faulty, lookupHandler.describeFault), maxListed)).

@@ -40,7 +40,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			triedLogins[result.Vantage] = true
 			keyVerdict := verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)
 			finding := judgeLogin(result, refusals, unknownKeys[result.Vantage], keyVerdict)
-			findings = append(findings, refusals.deferToVisit(result, finding))
+			findings = append(findings, markContact(refusals.deferToVisit(result, finding), result))
 		}
 	}
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 )
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
@@ -79,10 +80,38 @@ func judgeLogin(result loginResult, refusals rootRefusals, unknownKeys []loginPa
 			Got("%s", outcome.Message).
 			CausedBy(checks.ResolversRef(result.Vantage))
 	case loginOtherError:
-		return sshCheck.Unknown(result, node, "ssh failed with an unexpected error while logging in to %s", node).Got("%s", outcome.Message)
+		return sshCheck.Unknown(result, node, "ssh failed with an unexpected error while logging in to %s", node).
+			Got("%s", outcome.Message).
+			CausedBy(checks.PingRef(node))
 	default:
 		return judgeSSHKeyProblem(result, outcome, unknownKeys, keyVerdict)
 	}
+}
+
+// markContact returns the finding on a login with the reaction of the node's SSH port, if that is known.
+func markContact(finding checks.Finding, result loginResult) checks.Finding {
+	outcome, _ := result.Data()
+	reaction := mark.Answered
+	switch outcome.State {
+	case "", loginAnsibleTimedOut, loginNameNotFound, loginDNSUnavailable, loginOtherError:
+		return finding
+	case loginUnreachable:
+		reaction = outcome.reactionIfUnreachable()
+	default: // The server has answered.
+	}
+
+	finding.Marks.SetContact(mark.Contact{Node: result.Target.Name, Port: cmp.Or(result.Target.Ask.Port, defaultSSHPort), Reaction: reaction})
+	return finding
+}
+
+func (o loginOutcome) reactionIfUnreachable() mark.Reaction {
+	switch {
+	case o.isSilence():
+		return mark.Dropped
+	case strings.Contains(o.Message, "Connection refused"):
+		return mark.Refused
+	}
+	return mark.Mute
 }
 
 // judgeLoginBesideVault judges a failed login to a node whose password, user or address may stand in an encrypted file.

@@ -130,7 +130,7 @@ func (d directoryState) judgeReachableRemotely(server *serverState) checks.Findi
 func reportSilence(check *checks.Check, basis checks.Basis, server *serverState) checks.Finding {
 	finding := check.Fail(basis, server.Name, "the LDAP server %s %s", server.Name, server.silence().Problem).
 		WithRemedy(silenceRemedy(server))
-	return headline.Mark(finding, "LDAP does not respond", "LDAP responds again")
+	return headline.Mark(server.silence().Mark(finding), "LDAP does not respond", "LDAP responds again")
 }
 
 func silenceRemedy(server *serverState) checks.Remedy {

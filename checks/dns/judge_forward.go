@@ -168,7 +168,7 @@ func (v probingNode) judgeWrongReplies(
 	}
 	// A discovered node that does not respond either may be retired, which the check network.ping reports.
 	if onlyMissing && node.Address.IsValid() && len(node.ListedIn) > 0 {
-		finding = finding.CausedBy(checks.PingRef(node.Name))
+		finding = finding.CausedBy(fault.Silent.On(node.Name).Ref())
 	}
 	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
 	if !onlyMissing && node.AddressFrom == hostsPath {

@@ -80,7 +80,7 @@ func (c clusterState) judgeSilentBroker(broker brokerState) []checks.Finding {
 	}
 
 	return []checks.Finding{
-		membership,
+		silence.Mark(membership),
 		advertisedAddressCheck.CouldNotCheck(c, node, "%s", silence),
 		spaceCheck.Skip(c, node, "%s, so its free disk space is unknown", silence),
 	}

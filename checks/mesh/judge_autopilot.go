@@ -5,7 +5,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/errortext"
 )
 
@@ -46,9 +48,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 			Got("%s", got)
 
 	case len(s.awaitingVote) > 0 && health.Healthy:
-		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
-			"Consul has %s, but there is no redundancy until %s can vote", serverCount, listServerNames(s.awaitingVote)).
-			WithRemedy(s.awaitVoteRemedy())
+		finding = s.reportAwaitedVote()
 
 	case !health.Healthy || health.FailureTolerance < 1:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
@@ -61,6 +61,19 @@ func (s meshState) judgeAutopilot() checks.Finding {
 		return autopilotCheck.Pass(s, wholeMeshTargetName, "Consul's autopilot reports all servers as healthy").Got("%s", got)
 	}
 	return finding.Got("%s", got).Want("%s", "Healthy=true and a FailureTolerance of at least 1")
+}
+
+// reportAwaitedVote returns the one warning about the servers that have just rejoined. The lack of redundancy is its effect.
+func (s meshState) reportAwaitedVote() checks.Finding {
+	warning := autopilotCheck.Warn(s, wholeMeshTargetName,
+		"%s just rejoined Consul and will be able to vote after ten seconds of stable operation", listServerNames(s.awaitingVote)).
+		WithRemedy(s.awaitVoteRemedy())
+	for _, server := range s.awaitingVote {
+		warning = fault.Rejoining.On(server.Node()).Mark(warning)
+	}
+
+	warning.Marks.Add(mark.HeadsItsEffects)
+	return headline.Mark(warning, "a Consul server cannot vote yet", "all Consul servers can vote")
 }
 
 // judgeMissingAutopilotReport returns the finding for a node that could not read autopilot's report.

@@ -131,7 +131,13 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 			Want("a response from the leader").
 			WithRemedy(remedy)
 	}
-	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), fault.NoPathToConsul.On(s.Vantage).Ref())
+	finding = finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), fault.NoPathToConsul.On(s.Vantage).Ref())
+	if finding.Status == checks.Fail {
+		return finding
+	}
+
+	// An agent sends its requests to any server, which passes them on to the leader.
+	return finding.CausedBy(xslices.Map(cluster.NodeNames(s.servers), checks.PingRef)...)
 }
 
 // isLeaderless reports whether the agent responds, but knows no leader or reaches no server.

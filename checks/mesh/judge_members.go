@@ -114,7 +114,8 @@ func (s meshState) judgeNodeMembership(node platform.Node, losses map[string]int
 			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(losses[member.Name]))).
 			Got("alive now, but marked as failed %d times", losses[member.Name]).
 			Want("no failures").
-			WithRemedy(remedy)
+			WithRemedy(remedy).
+			CausedBy(checks.PingRef(name))
 		return headline.Mark(finding, "Consul keeps disconnecting", "Consul stays connected again")
 
 	case s.knowsAllServers() && member.isServer() != node.Has(platform.ComponentMesh):

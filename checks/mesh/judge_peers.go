@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -64,14 +65,6 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			Got("%s", peerList).
 			Want("only voting members").
 			WithRemedy(remedy)
-
-	case len(s.awaitingVote) > 0:
-		return raftPeersCheck.Warn(s, wholeMeshTargetName,
-			"%s just rejoined Consul and will be able to vote after ten seconds of stable operation",
-			listServerNames(s.awaitingVote)).
-			Got("%s", peerList).
-			Want("only voting members").
-			WithRemedy(s.awaitVoteRemedy())
 	}
 
 	for _, other := range witnesses {
@@ -86,8 +79,12 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			return headline.Mark(finding, "Consul's server lists differ", "Consul's server lists match again")
 		}
 	}
-	return raftPeersCheck.Pass(s, wholeMeshTargetName,
-		"Consul has %s (%s)", checks.CountOf(len(peers), "Raft peer"), peerList).Got("%s", peerList)
+
+	pass := raftPeersCheck.Pass(s, wholeMeshTargetName, "Consul has %s (%s)", checks.CountOf(len(peers), "Raft peer"), peerList)
+	if len(s.awaitingVote) > 0 {
+		pass.Marks.Add(mark.KeepsWaiver) // Up to 0.8.0, this check repeated the warning of mesh.autopilot.
+	}
+	return pass.Got("%s", peerList)
 }
 
 // describePeerMismatch returns a clause such as "svc3.example.com is missing and mbox1.example.com is unexpected".

@@ -67,7 +67,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 		Got("Raft index %d, unchanged for %s", stalled.Index, stallDuration).
 		Want("Raft index %d", stalled.LeaderIndex).
 		WithRemedy(remedy).
-		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
+		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node), checks.PingRef(node))
 }
 
 // stalledServers returns the servers that this node saw standing still behind the leader.

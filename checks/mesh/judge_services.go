@@ -341,7 +341,7 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 				Got("no sidecar").
 				Want("%s%s", service, sidecarSuffix).
 				WithRemedy(remedy).
-				CausedBy(fault.PendingSetups.On(sidecar.node).Ref())
+				CausedBy(fault.PendingSetups.On(sidecar.node).Ref(), checks.PingRef(sidecar.node))
 			findings = append(findings, finding)
 		}
 	}

@@ -6,14 +6,20 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
 // quorum returns the number of voting servers that the mesh needs.
 func (s meshState) quorum() int {
-	voters := cmp.Or(len(s.Peers.Value), len(s.servers)) - len(s.nonVoters)
+	voters := cmp.Or(len(s.Peers.Value), len(s.servers)) - len(xslices.Filter(xslices.Map(s.Peers.Value, s.serverAtAddress), s.lacksVote))
 	return voters/2 + 1
+}
+
+// lacksVote reports whether a server is a Raft peer without a vote.
+func (s meshState) lacksVote(server serverName) bool {
+	return slices.Contains(s.nonVoters, server) || slices.Contains(s.summary.awaitingVote, server)
 }
 
 // possibleVoters returns the mesh servers, and any other Raft peer that is in Consul's member list.
@@ -43,7 +49,7 @@ func (s meshState) classifyVotersByHealth() cluster.PollResult[serverName] {
 			return cluster.Unknown
 		}
 
-		hasVote := (isPeer[server] || !s.Peers.succeeded()) && !slices.Contains(s.nonVoters, server)
+		hasVote := (isPeer[server] || !s.Peers.succeeded()) && !s.lacksVote(server)
 		isHealthy := !slices.Contains(s.summary.unhealthy, server)
 		isWorking := s.isAliveServer(server) && hasVote && isHealthy
 		if isWorking && s.summary.isReplicationUnknown() && server.Node() != s.leaderNode() {
@@ -86,12 +92,6 @@ func (s meshState) serverCluster() checks.Cluster {
 	working := s.classifyVotersByHealth()
 	servers.Able = cluster.NodeNames(working.Yes)
 	servers.Unseen = cluster.NodeNames(working.Unseen)
-
-	// If Consul's autopilot reports that fewer servers may fail than the count of voters suggests, use autopilot's
-	// number.
-	if s.summary.failureTolerance >= 0 {
-		servers.Needs = max(servers.Needs, len(servers.Able)-s.summary.failureTolerance)
-	}
 	if leader := s.leaderNode(); slices.Contains(servers.Members, leader) {
 		servers.Leader = leader
 	}
@@ -110,9 +110,6 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 
 	tolerance, bestCaseTolerance := cluster.FailureTolerance(servers)
 	got := checks.Textf("%d of %d servers working, with %d needed for a quorum", len(servers.Able), len(servers.Members), servers.Needs)
-	if servers.Needs > s.quorum() {
-		got = checks.Textf("%s (FailureTolerance: %d, according to autopilot)", got, s.summary.failureTolerance)
-	}
 
 	switch {
 	case s.isLeaderUnresponsive():
@@ -151,11 +148,11 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
 			"redundancy is unknown because replication between the Consul servers could not be checked").
 			CausedBy(replicationCheck.Ref(wholeMeshTargetName))
-	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
-		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
-			"Consul has no redundancy until %s can vote", listServerNames(s.awaitingVote)).
-			Got("%s", got).
-			WithRemedy(s.awaitVoteRemedy())
+	case len(servers.Able)+len(s.summary.awaitingVote) > servers.Needs:
+		return failureToleranceCheck.Warn(s, wholeMeshTargetName, "Consul has no redundancy yet").
+			Got("%d of %d servers voting, with %d needed for a quorum", len(servers.Able), len(servers.Members), servers.Needs).
+			WithRemedy(s.awaitVoteRemedy()).
+			CausedBy(xslices.Map(cluster.NodeNames(s.summary.awaitingVote), rejoiningRef)...)
 	}
 
 	notWorking := s.classifyVotersByHealth().No
@@ -164,8 +161,11 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 		WithRemedy(s.inspectFailedServersRemedy())
 	finding = cluster.CausedByMembers(finding, replicationCheck, s.summary.stalled)
 	return cluster.CausedByMembers(finding, membersCheck, notWorking).
-		CausedBy(raftPeersCheck.Ref(wholeMeshTargetName), autopilotCheck.Ref(wholeMeshTargetName))
+		CausedBy(raftPeersCheck.Ref(wholeMeshTargetName), autopilotCheck.Ref(wholeMeshTargetName)).
+		CausedBy(xslices.Map(xslices.SortedUnique(cluster.NodeNames(s.summary.unhealthy)), checks.PingRef)...)
 }
+
+func rejoiningRef(node string) checks.FindingRef { return fault.Rejoining.On(node).Ref() }
 
 // inspectFailedServersRemedy returns the commands that show the state of each server that does not work.
 func (s meshState) inspectFailedServersRemedy() checks.Remedy {

@@ -134,7 +134,7 @@ func TestUnknownReplicationLeavesNoSpareServer(t *testing.T) {
 	state := buildMeshStates(testCase.Scope, checks.NewObservations(testCase.Seen))[0]
 	state.replication = checks.ProbeResult[agentParams, replicationReport]{}
 	state.replication.Vantage = state.Vantage
-	state.summary = &allAgentsSummary{failureTolerance: -1}
+	state.summary = &allAgentsSummary{}
 	state.summary.addAgentReport(state)
 
 	servers := state.serverCluster()

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -68,9 +69,8 @@ type allAgentsSummary struct {
 	someReplicationProbeSucceeded bool
 	// pendingChecks holds the health checks that had not run yet, according to their own agents.
 	pendingChecks map[healthCheckKey]firstRun
-	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
-	// It is the lowest value that any node received, or -1 if no node received one.
-	failureTolerance int
+	// awaitingVote lists the servers that await their vote according to any node. Only the servers can see that.
+	awaitingVote []serverName
 }
 
 // serverName identifies a mesh server by its node, or by its address if it belongs to no known node.
@@ -112,14 +112,13 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 	}
 
 	var states []meshState
-	summary := &allAgentsSummary{pendingChecks: map[healthCheckKey]firstRun{}, failureTolerance: -1}
+	summary := &allAgentsSummary{pendingChecks: map[healthCheckKey]firstRun{}}
 	for result := range agentProbe.Results(observations) {
-		state := newMeshState(scope, result)
+		state := newMeshState(scope, result, localServers)
 		state.journal = journals[result.Vantage]
 		state.replication = replications[result.Vantage]
 		state.nodeIDConflict, _ = nodeIDConflicts[result.Vantage].Data()
 		state.enabledServicesByNode = enabledServicesByNode
-		state.localServers = localServers
 		state.summary = summary
 
 		summary.addAgentReport(state)
@@ -169,23 +168,16 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 	} else if state.replication.Vantage != "" && state.Autopilot.Value != nil {
 		m.someReplicationProbeFailed = true
 	}
-
-	health := state.Autopilot.Value
-	if health == nil || health.lacksHealthData() {
-		return
-	}
-	if m.failureTolerance < 0 || health.FailureTolerance < m.failureTolerance {
-		m.failureTolerance = max(health.FailureTolerance, 0)
-	}
+	m.awaitingVote = xslices.SortedUnique(slices.Concat(m.awaitingVote, state.awaitingVote))
 }
 
 // newMeshState returns the state of the mesh that one agent reports.
 // The caller fills in the summary, and the results of the other probes.
-func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport]) meshState {
+func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport], localServers map[string]localserver.Data) meshState {
 	report, _ := result.Data()
 	slices.Sort(report.Peers.Value)
 
-	state := meshState{ProbeResult: result, agentReport: report, scope: scope}
+	state := meshState{ProbeResult: result, agentReport: report, scope: scope, localServers: localServers}
 	state.indexMembers()
 	state.servers = state.findServers()
 	if health := state.Autopilot.Value; health != nil {
@@ -228,7 +220,9 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 		if !server.Voter {
 			s.nonVoters = append(s.nonVoters, name)
 		}
-		if !server.Voter && server.Joining && server.SerfStatus == serfStatusAlive {
+		// Autopilot may not notice a quick restart, and then reports the server as stable since before it.
+		isJoining := server.Joining || s.localServers[name.Node()].IsNew
+		if !server.Voter && isJoining && server.SerfStatus == serfStatusAlive {
 			s.awaitingVote = append(s.awaitingVote, name)
 		}
 		if !server.Healthy && !health.lacksHealthData() {

@@ -96,9 +96,8 @@ var portCheck = &checks.Check{
 		pingTraceMTUProbe, portsProbe, rolePortsProbe, arpProbe, firewallProbe, exportersProbe, movedPortsProbe, movedPeerPortsProbe,
 	},
 	Limits: []string{
-		"A firewall that rejects with a TCP reset looks like a stopped service. They are told apart only if another " +
-			"node of the run reaches the port, or the service accepts connections on another port. Otherwise the fix " +
-			"names both.",
+		"A firewall that rejects with a TCP reset looks like a stopped service, and one that drops packets looks like a hung " +
+			"service. The report names both, unless the run also shows that the service was working.",
 		"Before the installation, a silent UDP port is usually skipped, because Linux limits the rate of \"port " +
 			"unreachable\" errors. Use \"fleet --listen\" to test UDP ports.",
 		"Another node's optional exporters are known only if it ran the checks too. Otherwise a refused port 9256 or 9810 is " +

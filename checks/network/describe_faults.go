@@ -6,7 +6,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -27,24 +29,24 @@ var inferredFromAllNodes = checks.Inferred("")
 
 // describeFault returns the finding, with its remedy, for a network fault.
 // The edges are the failed traffic between nodes that the fault explains.
-func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge) checks.Finding {
-	node := d.nodes[fault.node]
+func (d *networkDiagnosis) describeFault(found networkFault, edges []trafficEdge) checks.Finding {
+	node := d.nodes[found.node]
 	blockedBySender := xslices.Filter(edges, func(edge trafficEdge) bool {
-		return edge.from == fault.node && d.blockerOf(edge).isOnSender()
+		return edge.from == found.node && d.blockerOf(edge).isOnSender()
 	})
 
 	switch {
-	case fault.kind == faultDuplicateAddress:
+	case found.kind == faultDuplicateAddress:
 		return d.describeDuplicateAddress(node, edges)
-	case fault.kind == faultPartition:
+	case found.kind == faultPartition:
 		return d.describePartition(edges)
-	case fault.kind == faultPlatformWide:
+	case found.kind == faultPlatformWide:
 		return d.describePlatformWideFault(edges)
 	case len(blockedBySender) > 0:
 		return d.describeSenderBlock(node, blockedBySender)
-	case fault.kind == faultNodeDown:
+	case found.kind == faultNodeDown:
 		return d.describeNodeDown(node, edges)
-	case d.lossCauseByNode[fault.node] != nil:
+	case d.lossCauseByNode[found.node] != nil:
 		return d.describePacketLoss(node, edges)
 	}
 	return d.describeBlockedNode(node, edges)
@@ -174,8 +176,8 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 }
 
 // describeMTUBlackHole returns the finding for a fault that drops large packets without an ICMP error.
-func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
-	node := d.nodes[fault.node]
+func (d *networkDiagnosis) describeMTUBlackHole(found networkFault, edges []trafficEdge) checks.Finding {
+	node := d.nodes[found.node]
 	lossOn := func(edge trafficEdge) *largePacketLoss {
 		return d.largePacketLosses[trafficEdge{from: edge.from, to: edge.to}]
 	}
@@ -186,7 +188,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 
 	affected := shell.Sentencef("each node")
 	var finding checks.Finding
-	switch fault.kind {
+	switch found.kind {
 	case faultPartition:
 		finding = mtuCheck.Fail(inferredFromAllNodes, "groups of nodes",
 			"large packets between groups of nodes are being silently dropped").
@@ -198,8 +200,9 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			node.Name).InspectOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are being silently dropped",
-			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
+			node.Name, d.formatOtherNodes(nodesAtOtherEnd(found.node, edges))).
 			WithRemedy(showMTU)
+		finding = markBadLink(finding, node.Name)
 	default:
 		finding = mtuCheck.Fail(inferredFromAllNodes, allNodesTarget, "large packets between the nodes are being silently dropped").
 			WithRemedy(d.inspectPathRemedy("the nodes", example))
@@ -223,7 +226,13 @@ func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []traffic
 		Got("packet loss on the links to %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
 		WithRemedy(measureLoss)
-	return withPacketLossHeadline(finding)
+	return markBadLink(withPacketLossHeadline(finding), node.Name)
+}
+
+// markBadLink returns the finding as the reason why TCP traffic with the node suffers, even if it is only a warning.
+func markBadLink(finding checks.Finding, node string) checks.Finding {
+	finding.Marks.Add(mark.HeadsItsEffects)
+	return fault.BadLink.On(node).Mark(finding)
 }
 
 func withPacketLossHeadline(finding checks.Finding) checks.Finding {
@@ -282,7 +291,9 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 		if len(otherNodes) == 1 && d.mayBeMisrouted(edges[0]) {
 			return blame("a firewall or a wrong route")
 		}
-		return markFirewall(blame("a firewall"))
+		finding := markFirewall(blame("a firewall"))
+		finding.Marks.Add(mark.SuspectsFirewall)
+		return finding
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 			"%s cannot reach %s%s", node.Name, others, suffix)

@@ -231,6 +231,9 @@ func (p measuredPeer) judgePing() checks.Finding {
 			Got("%s", p.from.describeLostPings(ping)).
 			Want("a response to every ping").
 			WithRemedy(measureLinkRemedy(p.Target.Address))
+		if ping.Sent-ping.Received > 1 { // A single ping may be lost while the node's address is resolved.
+			finding = markBadLink(finding, p.name)
+		}
 		return withPacketLossHeadline(finding)
 
 	case !p.answersPromptly():
@@ -434,8 +437,9 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 	lowerMTU := checks.Fixf(`Use the same MTU on both nodes and on the switches between them, and allow ICMP `+
 		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
 		InspectHere("ip route get %s\nip link", p.Target.Address)
-	return report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
+	finding := report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
 		Got("packet loss above %d bytes, with no ICMP error", arrivedBytes).
 		Want("packets of %d bytes to arrive", p.Target.Ask.largestSize()).
 		WithRemedy(lowerMTU)
+	return markBadLink(finding, p.name)
 }

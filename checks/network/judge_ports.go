@@ -80,7 +80,7 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		}
 		finding := probed.judgePort(hasData)
 		if probed.portResult != nil {
-			finding = fault.MarkIfUnreachable(finding, to.Name, probed.Contact)
+			finding = fault.MarkIfUnreachable(probed.markContact(finding), to.Name, probed.Contact)
 		}
 		if _, wasRead := to.movedPorts.Data(); !wasRead && slices.Contains(to.movedPorts.Target.Ask, port.number) && finding.Status == checks.Fail {
 			finding = finding.CausedBy(address.LDAP(to.Name)) // The port may have been moved.
@@ -90,6 +90,17 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		}
 		v.reportTrafficFinding(finding, to.Name, probed.triedAddress, traffic)
 	}
+}
+
+// markContact returns the finding with the reaction of a TCP port.
+func (p probedPort) markContact(finding checks.Finding) checks.Finding {
+	switch {
+	case p.protocol != protocolTCP:
+		return finding
+	case p.Greeted:
+		return fault.MarkAnswered(finding, p.to.Name, p.number)
+	}
+	return fault.MarkContact(finding, p.to.Name, p.number, p.Contact)
 }
 
 // portPassMessageFormat returns the format of the pass message for a port, or "" if the port does not pass.
@@ -218,7 +229,9 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
-		finding.Marks.Add(mark.GotNoResponse)
+		if !p.to.closes(p.from.self, p.asTrafficSet()) {
+			finding.Marks.Add(mark.SuspectsFirewall)
+		}
 		return p.markBlocked(finding)
 
 	case p.State == peer.Rejected && p.hasNoRoute():

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
@@ -49,6 +50,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
+		finding.Marks.Add(mark.SuspectsFirewall)
 		return p.markBlocked(finding)
 	}
 

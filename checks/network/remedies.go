@@ -92,7 +92,12 @@ func (d *networkDiagnosis) isSilentlyDropped(edge trafficEdge) bool {
 
 // isClosedAtDestination reports whether the rules of the destination's own firewall explain the failed ports.
 func (d *networkDiagnosis) isClosedAtDestination(edge trafficEdge) bool {
-	return d.nodes[edge.to].openPorts([]netip.Addr{d.nodes[edge.from].Address}, edge.traffic).IsNeeded()
+	return d.nodes[edge.to].closes(d.nodes[edge.from], edge.traffic)
+}
+
+// closes reports whether the rules of the node's own firewall are known, and close the ports to the sender.
+func (n *indexedNode) closes(sender *indexedNode, traffic trafficSet) bool {
+	return n.openPorts([]netip.Addr{sender.Address}, traffic).IsNeeded()
 }
 
 // unblockRemedy returns a remedy that lets the given failed traffic through, at each place where it is blocked.

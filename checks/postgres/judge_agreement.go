@@ -25,7 +25,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	node := member.Node()
 	switch {
 	case remote.IsRun(c.scope) && member.isSilent():
-		return c.judgeSilentServer(memberListAgreementCheck, member)
+		return c.silenceOf(member).Mark(c.judgeSilentServer(memberListAgreementCheck, member))
 	case member.Target.Address == "":
 		return memberListAgreementCheck.UnknownAddress(member, node, node)
 	case member.lacksStatus() && member.Contact.State != "":
@@ -235,7 +235,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	case c.hasLostDCS(member):
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach %s, which stores the leader lock", node, c.dcsName()).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
-			CausedBy(checks.PingRef(node), fault.NoPathToConsul.On(node).Ref())
+			CausedBy(fault.NoPathToConsul.On(node).Ref())
 		if sinceContact, _ := member.timeSinceDCSContact(); sinceContact <= c.lockTTL() {
 			evidence = checks.Textf("it sees no leader lock, and cannot read the member list")
 		}

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
@@ -285,7 +286,8 @@ func (c clusterState) findFailoverPathProblem(
 	case c.hasMemberWith(func(m clusterMember) bool { return m.Node() == standby.node && m.hasStatus() }):
 		finding = haproxyCheck.Fail(result, target,
 			"HAProxy on %s would not follow a failover to %s because its health check does not reach Patroni",
-			node, standby.node)
+			node, standby.node).
+			CausedBy(fault.BadLink.On(standby.node).Ref())
 	default:
 		// Patroni does not answer the probe either, which postgres.agreement reports as a failure.
 		finding = haproxyCheck.Warn(result, target,

@@ -77,7 +77,7 @@ func (d instancesData) lastConnectionError() string {
 func (d instancesData) explainLostConsul(node string, failure checks.Finding) checks.Finding {
 	failure.ErrorLines = d.Consul.ErrorLines.Shown()
 	if !slices.ContainsFunc(failure.ErrorLines, func(line string) bool { return strings.Contains(line, "ACLPermissionDenied") }) {
-		return failure
+		return failure.CausedBy(checks.PingRef(node))
 	}
 
 	failure.Message = checks.Textf("Patroni on %s cannot use the leader lock, because Consul rejects its token", node)

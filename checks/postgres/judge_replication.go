@@ -135,19 +135,25 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 	node := replica.Node()
 	timeline := replica.latestStatus().Timeline
 	leaderTimeline := strconv.Itoa(leader.Status.Timeline)
+	isOnOldTimeline := timeline > 0 && timeline < leader.Status.Timeline
 	connectionState := c.replicationState(replica)
 
 	switch {
-	case timeline > 0 && timeline < leader.Status.Timeline:
+	case isOnOldTimeline && connectionState != "" && replica.hasJustStarted(): // A replica that has diverged stays disconnected.
+		return fault.Rejoining.On(node).Mark(replicasCheck.Warn(replica, node,
+			"PostgreSQL on %s has just started and has not reached the timeline of %s yet", node, leader.Node()).
+			Want("timeline %s", leaderTimeline).
+			WithRemedy(showJournalRemedy(node)))
+	case isOnOldTimeline:
 		return replicasCheck.Fail(replica, node,
 			"PostgreSQL on %s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).
 			Want("timeline %s", leaderTimeline).
 			WithRemedy(c.rejoinReplicaRemedy(replica))
 	case connectionState == "" && replica.hasJustStarted():
-		return replicasCheck.Warn(replica, node,
+		return fault.Rejoining.On(node).Mark(replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s has just started and is not streaming from %s yet", node, leader.Node()).
 			Want("%s", stateStreaming).
-			WithRemedy(showJournalRemedy(node))
+			WithRemedy(showJournalRemedy(node)))
 	case connectionState == "":
 		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
@@ -158,10 +164,10 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 		}
 		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
 	case connectionState != stateStreaming:
-		return replicasCheck.Warn(replica, node,
+		return fault.Rejoining.On(node).Mark(replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is catching up with %s, and its connection is in the state %q", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
-			WithRemedy(showJournalRemedy(node))
+			WithRemedy(showJournalRemedy(node)))
 	case hasOnlyListedLag(replica, leader) && !lag.isStuck() && !lag.wal.ReplayPaused:
 		return c.judgeListedLag(replica, lag)
 	}

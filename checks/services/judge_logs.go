@@ -168,6 +168,9 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	}
 	if signature.blockedPort != (firewall.PortRange{}) {
 		finding = finding.WithRemedy(openPortRemedy(j.scope, node, signature.blockedPort).Then(signature.remedy))
+		for _, other := range j.scope.Topology.Nodes {
+			finding = finding.CausedBy(fault.BadLink.On(other.Name).Ref())
+		}
 	}
 	if signature.needsDatabase {
 		finding = finding.CausedBy(address.PostgreSQL(node))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
@@ -75,6 +76,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	}
 
 	n.markCrashes(&findings[0])
+	n.markUptimes(&findings[0])
 	return findings
 }
 
@@ -120,6 +122,20 @@ func (n *nodeServices) markCrashes(finding *checks.Finding) {
 	if len(linesByUnit) > 0 {
 		finding.Marks.SetCrashLines(linesByUnit)
 	}
+}
+
+// markUptimes gives a finding on the node the uptimes of its active units. The targets and the init script are among them,
+// so the programs that zmcontrol starts count too.
+func (n *nodeServices) markUptimes(finding *checks.Finding) {
+	data, _ := n.units.Data()
+
+	uptimes := map[string]time.Duration{}
+	for _, unit := range data.Units {
+		if unit.For > 0 {
+			uptimes[strings.TrimSuffix(unit.Name, ".service")] = unit.For
+		}
+	}
+	finding.Marks.SetUptimes(uptimes)
 }
 
 // servicesInNodeWideStop returns the stopped services that should be reported together instead of one by one. That

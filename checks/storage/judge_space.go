@@ -169,6 +169,9 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	case resource.isExhausted:
 		finding = resource.check.Fail(result, point, "%s has run out of %s (%s free)", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
+		if point == "/" {
+			finding = fault.Starved.On(result.Vantage).Mark(finding)
+		}
 	case resource.freePercent < resource.minFreePercent, resource.isRunningOut:
 		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free, and the minimum is %g%%",
 			point, resource.freePercent, resource.name, resource.minFreePercent)

@@ -6,6 +6,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/cite"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/platform"
 )
@@ -111,6 +113,8 @@ func judgeAvailableMemory(result pernode.Result[memoryUseData]) checks.Finding {
 		finding = availableMemoryCheck.Warn(result, node,
 			"only %.1f%% of the memory is available, which is below the minimum of %g%%", ratio*100, minPercent).
 			Got("%s of %s", amount.BinarySize(data.Available), amount.BinarySize(data.Total))
+		finding = fault.Starved.On(node).Mark(finding)
+		finding.Marks.Add(mark.HeadsItsEffects)
 	}
 	return finding.WithMeasurement(availableMemoryMetric, ratio).WithMeasurement(usedSwapMetric, float64(data.SwapUsed))
 }

@@ -15,15 +15,6 @@ import (
 // the cause has been corrected, and a restart would only do harm. If it is not, the error that ended its last run explains
 // more than anything that the new run has logged so far.
 
-// unitsByMemberCheck maps each check that queries a cluster's member, which is its target, to that member's unit.
-var unitsByMemberCheck = map[string]string{
-	checks.DirectoryReachableID: programs.LDAP.Unit,
-	checks.KafkaBrokersID:       programs.Kafka.Unit,
-	checks.MeshAgentID:          programs.Consul.Unit,
-	checks.PostgresAgreementID:  programs.Patroni.Unit,
-	checks.ZooKeeperModeID:      programs.ZooKeeper.Unit,
-}
-
 // reviseMembers completes the findings on members, and replaces each whose [mark.Revision] has its condition met.
 func (d *diagnosis) reviseMembers() {
 	d.quoteCrashes() // A finding that holds the lines may be replaced.
@@ -31,7 +22,7 @@ func (d *diagnosis) reviseMembers() {
 	type sighting struct{ name, vantage string }
 	works, hasStopped := map[sighting]bool{}, map[sighting]bool{}
 	for finding := range judged.Findings(d.Outputs) {
-		if unit := unitsByMemberCheck[finding.Check.ID]; unit != "" && finding.Target == finding.Vantage {
+		if unit := programs.UnitOfMemberCheck(finding.Check.ID); unit != "" && finding.Target == finding.Vantage {
 			works[sighting{unit, finding.Vantage}] = finding.Status == checks.Pass || finding.Status == checks.Warn
 		}
 		if finding.Stopped {
@@ -66,7 +57,7 @@ func (d *diagnosis) quoteCrashes() {
 			continue
 		}
 
-		key := unitKey{unit: unitsByMemberCheck[finding.Check.ID], node: cmp.Or(finding.Node, checks.ParseTargetName(finding.Target).Node)}
+		key := unitKey{unit: programs.UnitOfMemberCheck(finding.Check.ID), node: cmp.Or(finding.Node, checks.ParseTargetName(finding.Target).Node)}
 		if len(finding.Units) == 1 {
 			key.unit = finding.Units[0]
 		}

@@ -7,10 +7,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 )
 
 func TestOnlyAWorkingMemberOutranksItsPast(t *testing.T) {
-	for checkID, unit := range unitsByMemberCheck {
+	for _, checkID := range []string{
+		checks.DirectoryReachableID, checks.KafkaBrokersID, checks.MeshAgentID, checks.PostgresAgreementID, checks.ZooKeeperModeID,
+	} {
+		unit := programs.UnitOfMemberCheck(checkID)
 		past := failure("a.restarts")
 		past.Marks.SetRevision(mark.Revision{IfWorking: unit, Finding: newFinding(checks.Warn, "a.restarts")})
 		statusBeside := func(member checks.Finding) checks.Status {

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"carbonio-check/checks"
@@ -26,7 +27,8 @@ import (
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
 // the members, and one group finding about the file. The group becomes the cause of its members, including those
 // that are only warnings. A member that has another root cause, or that a waiver names, leaves the group. A group
-// without members is dropped, unless it has its own evidence and a waiver names it.
+// without members is dropped, unless it has its own evidence and a waiver names it. The group for the state of a node
+// may have a module's group among its members.
 //
 // Waivers. A waived failure is not a root cause, or one waiver would hide problems that nobody accepted. A failure
 // on a node under maintenance is a root cause, and its consequences are waived with it.
@@ -55,20 +57,30 @@ func (d *diagnosis) linkDeclaredCauses() {
 		roots = search.findRootCauses()
 	}
 
+	// The inner groups come first, because one without members is dropped, and so justifies no other.
+	groups := slices.SortedFunc(maps.Keys(candidates), func(a, b *graph.Vertex) int { return trueFirst(isGrouped(a), isGrouped(b)) })
 	hasMembers := map[checks.FindingRef]bool{}
-	for group, members := range candidates {
+	for _, group := range groups {
+		members := slices.DeleteFunc(candidates[group], func(v *graph.Vertex) bool { return v.Sums && !hasMembers[v.Ref()] })
 		hasMembers[group.Ref()] = search.formGroup(group, members, roots)
 	}
+
+	// Whether a transition explains a problem does not depend on the group in which that transition is reported.
+	ungrouped := roots
+	isDueToTransition := func(v *graph.Vertex) bool { return cmp.Or(ungrouped[v], v).IsInTransition() }
 
 	roots = search.findRootCauses()
 	for v, root := range roots {
 		// In a dependency cycle, even the root cause has a cause.
 		// The findings of a cycle get no edge, so that they do not all hide each other.
 		if roots[root] == nil {
-			if v.Stopped && root.IsInTransition() && search.hasOnlyTransitions(v) {
+			if v.Stopped && isDueToTransition(v) && xslices.All(slices.Collect(d.graph.Explanations(v, causes.Any)), isDueToTransition) {
 				v.Stopped = false
 			}
 			linkConsequence(v, root, search.groupOf[v] != nil)
+			if v.IsFolded && isDueToTransition(v) {
+				v.Effects = xslices.Map(v.Effects, asDoubt)
+			}
 		}
 	}
 
@@ -77,6 +89,8 @@ func (d *diagnosis) linkDeclaredCauses() {
 		return v.Sums && !isAcceptedFault && !hasMembers[v.Ref()]
 	})
 }
+
+func isGrouped(v *graph.Vertex) bool { return v.Whole != checks.FindingRef{} }
 
 // linkConsequence adds the edge to the root cause. Unless the finding is an outage, it is folded, and inherits any waiver
 // of the root cause. The outage of a symptom passes to the root cause; see [availability.MarkOutages].
@@ -92,9 +106,6 @@ func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
 		v.IsFolded = true
 		v.Stopped = false
 		v.Waived = root.Waived
-		if root.IsInTransition() {
-			v.Effects = xslices.Map(v.Effects, asDoubt)
-		}
 	case v.Waivable:
 		// Whoever accepts the cause of such an outage accepts the outage too.
 		v.Waived = cmp.Or(root.Waived, v.Waived)
@@ -104,8 +115,8 @@ func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
 // findPossibleGroupMembers maps each group to the findings that may become its members. If the group is waived, it waives
 // those findings too.
 //
-// A finding cannot become a member if it is already waived, or if a waiver matches it. A member must not weigh
-// more in the verdict than the group. A waived group takes only findings of its own check.
+// A finding cannot become a member if a waiver matches it, or if a maintenance window covers it but not the group. A member
+// must not weigh more in the verdict than the group. A group that a waiver names takes only findings of its own check.
 func (d *diagnosis) findPossibleGroupMembers() map[*graph.Vertex][]*graph.Vertex {
 	groups := map[checks.FindingRef]*graph.Vertex{}
 	for _, v := range d.graph.Vertices {
@@ -118,15 +129,15 @@ func (d *diagnosis) findPossibleGroupMembers() map[*graph.Vertex][]*graph.Vertex
 	for _, member := range d.graph.Vertices {
 		group := groups[member.Whole]
 		namesMember := func(waiver checks.Waiver) bool { return waiver.Matches(*member.Finding) }
-		if group == nil || member.IsWaived() || slices.ContainsFunc(d.waivers, namesMember) {
+		if group == nil || hasOwnWaiver(member) || member.IsWaived() && !group.IsWaived() || slices.ContainsFunc(d.waivers, namesMember) {
 			continue
 		}
 
 		statusFits := group.Status == checks.Fail || member.Status == group.Status ||
 			group.Status == checks.Unknown && member.Status == checks.Warn
-		waiverFits := !group.IsWaived() || group.Check == member.Check
+		waiverFits := !hasOwnWaiver(group) || group.Check == member.Check
 		if statusFits && waiverFits {
-			member.Waived = group.Waived
+			member.Waived = cmp.Or(member.Waived, group.Waived)
 			candidates[group] = append(candidates[group], member)
 		}
 	}
@@ -158,7 +169,7 @@ func (s causeSearch) formGroup(group *graph.Vertex, candidates []*graph.Vertex, 
 	for _, member := range members {
 		s.groupOf[member] = group
 	}
-	s.isRuledOut[group] = group.IsWaived()
+	s.isRuledOut[group] = hasOwnWaiver(group)
 	return true
 }
 
@@ -203,16 +214,6 @@ func (s causeSearch) followCauses(v *graph.Vertex) *graph.Vertex {
 		}
 		v = next
 	}
-}
-
-// hasOnlyTransitions reports whether all root causes of v are units that are starting or stopping.
-func (s causeSearch) hasOnlyTransitions(v *graph.Vertex) bool {
-	for cause := range s.graph.Explanations(v, causes.Any) {
-		if !s.followCauses(cause).IsInTransition() {
-			return false
-		}
-	}
-	return true
 }
 
 // directCause returns the group of v, or else the first failure on which v depends, or nil.

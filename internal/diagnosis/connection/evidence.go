@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -27,6 +28,8 @@ type runEvidence struct {
 
 	// reachesSomeNode holds the probing nodes that have exchanged packets with another node.
 	reachesSomeNode map[string]bool
+	// connectsToSomeNode holds the probing nodes whose TCP connections have reached another node.
+	connectsToSomeNode map[string]bool
 	// isRunning holds the nodes that ran probes, responded to a probe, or are alive according to Consul.
 	isRunning map[string]bool
 	// isAliveInConsul holds the nodes that Consul lists as alive. That takes only one member that reaches them.
@@ -42,6 +45,7 @@ func collectEvidence(run Run) runEvidence {
 		isolationByVantage: map[string]*checks.Finding{},
 		isolated:           map[string]bool{},
 		reachesSomeNode:    map[string]bool{},
+		connectsToSomeNode: map[string]bool{},
 		isRunning:          map[string]bool{},
 		isAliveInConsul:    map[string]bool{},
 		witnessByNode:      map[string]string{},
@@ -56,6 +60,11 @@ func collectEvidence(run Run) runEvidence {
 	}
 
 	for _, finding := range run.findings() {
+		if contact := finding.Marks.Contact(); contact != nil && contact.Node != finding.Vantage && contact.Reaction != mark.Dropped {
+			e.connectsToSomeNode[finding.Vantage] = true
+			e.isRunning[contact.Node] = true
+		}
+
 		switch {
 		case finding.Peer != "" && finding.Status == checks.Fail:
 			e.addBrokenConnection(finding)
@@ -110,7 +119,7 @@ func (e runEvidence) addBrokenConnection(failure *checks.Finding) {
 func (e runEvidence) addFindingAboutNode(finding *checks.Finding) {
 	id := finding.Check.ID
 	node := finding.Target
-	works := finding.Status == checks.Pass || finding.Status == checks.Warn
+	hasFailedItself := finding.Status == checks.Fail && !isDropped(finding)
 
 	switch {
 	case node == finding.Vantage:
@@ -118,13 +127,29 @@ func (e runEvidence) addFindingAboutNode(finding *checks.Finding) {
 			e.isolationByVantage[node] = finding
 		}
 
-	case id == checks.MeshMembersID && works:
+	case id == checks.MeshMembersID && works(finding):
 		e.isAliveInConsul[node] = true
 		e.isRunning[node] = true
 
 	// A member that fails without a broken connection has responded too, if only with a refusal.
-	case id == checks.NetworkPingID && works, slices.Contains(memberCheckIDs, id) && (works || finding.Status == checks.Fail):
+	case id == checks.NetworkPingID && works(finding), slices.Contains(memberCheckIDs, id) && (works(finding) || hasFailedItself):
 		e.reachesSomeNode[finding.Vantage] = true
+		e.connectsToSomeNode[finding.Vantage] = e.connectsToSomeNode[finding.Vantage] || id != checks.NetworkPingID
 		e.isRunning[node] = true
 	}
+}
+
+// works reports whether the finding's target has done what was asked of it.
+func works(finding *checks.Finding) bool {
+	return finding.Status == checks.Pass || finding.Status == checks.Warn
+}
+
+func isProblem(finding *checks.Finding) bool {
+	return finding.Status != checks.Pass && finding.Status != checks.Skip
+}
+
+// isDropped reports whether the finding rests on a connection that has not reached its port.
+func isDropped(finding *checks.Finding) bool {
+	contact := finding.Marks.Contact()
+	return contact != nil && contact.Reaction == mark.Dropped
 }

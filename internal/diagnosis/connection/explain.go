@@ -24,8 +24,8 @@ type Run struct {
 	UnderMaintenance []string
 }
 
-// Explain modifies the outputs so that an isolated node or a broken connection is reported as one fault, and so that
-// no outage is concluded from it.
+// Explain modifies the outputs so that an isolated node, a faulty node or a broken connection is reported as one fault, and
+// so that no outage is concluded from a node's isolation.
 func Explain(run Run) {
 	run.explainHungPrograms()
 
@@ -38,9 +38,12 @@ func Explain(run Run) {
 			groups = append(groups, run.explainIsolation(vantage.Node, evidence)...)
 		}
 	}
-	groups = append(groups, run.explainBrokenPairs(evidence)...)
-	groups = append(groups, run.explainSilentNodes(evidence)...)
-	groups = append(groups, run.explainSlowNode(evidence)...)
+
+	signs := run.collectSigns(evidence)
+	states := signs.concludeStates()
+	run.doubtFirewalls(states)
+	groups = append(groups, run.explainBrokenPairs(evidence, states)...)
+	groups = append(groups, run.explainNodes(signs, states)...)
 
 	// The groups are added last, because the evidence points into the slices of findings.
 	for _, group := range groups {
@@ -50,6 +53,13 @@ func Explain(run Run) {
 			}
 		}
 	}
+}
+
+// isInstalled reports whether programs must run on the node. That is so on an installed platform, unless the node itself has
+// reported that it is new.
+func (r Run) isInstalled(node string) bool {
+	isOfInstalled := func(vantage checks.Vantage) bool { return vantage.Phase == checks.Health || vantage.IsRemote }
+	return r.Scope.Vantage(node).Phase != checks.Preinstall && slices.ContainsFunc(r.Scope.Vantages, isOfInstalled)
 }
 
 // findings returns the findings of all modules, for modification.

@@ -43,3 +43,15 @@ func subjectsOf(findings []*checks.Finding) []string {
 		return checkid.SubjectOf(finding.Check.ID)
 	}))
 }
+
+// checkOr returns the check with the given ID if it was selected, and otherwise the fallback.
+func (r Run) checkOr(checkID string, fallback *checks.Check) *checks.Check {
+	for _, output := range r.Outputs {
+		for _, check := range output.Module.Checks {
+			if check.ID == checkID && r.IsSelected(check.ID) {
+				return check
+			}
+		}
+	}
+	return fallback
+}

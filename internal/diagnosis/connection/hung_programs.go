@@ -13,14 +13,14 @@ import (
 	"carbonio-check/internal/model/mark"
 )
 
-// A hungPort is a TCP port whose program is silent on its own node.
-type hungPort struct {
+// A tcpPort is a port of a node.
+type tcpPort struct {
 	node   string
 	number int
 }
 
-// hungPorts holds such ports by the finding on whether other nodes reach them.
-type hungPorts map[checks.FindingRef]hungPort
+// hungPorts holds the ports whose programs are silent on their own nodes, by the finding on whether other nodes reach them.
+type hungPorts map[checks.FindingRef]tcpPort
 
 // explainHungPrograms makes a program that is silent on its own node the cause of its silence to other nodes.
 func (r Run) explainHungPrograms() {
@@ -30,10 +30,10 @@ func (r Run) explainHungPrograms() {
 	}
 
 	var ownFailures []*checks.Finding
-	var dropping []hungPort
+	var dropping []tcpPort
 	for _, finding := range r.findings() {
 		switch port, isHung := hung[fault.RefOf(finding)]; {
-		case isHung && finding.Marks.Has(mark.GotNoResponse):
+		case isHung && finding.Marks.Has(mark.SuspectsFirewall) && isDropped(finding):
 			*finding = port.blameProgram(*finding)
 			dropping = append(dropping, port)
 		case fault.Hung.IsShownBy(finding):
@@ -49,7 +49,7 @@ func (r Run) explainHungPrograms() {
 	}
 
 	for _, failure := range ownFailures {
-		if i := slices.IndexFunc(dropping, func(port hungPort) bool { return port.asFault().IsShownBy(failure) }); i >= 0 {
+		if i := slices.IndexFunc(dropping, func(port tcpPort) bool { return port.asFault().IsShownBy(failure) }); i >= 0 {
 			failure.Remedy = failure.Remedy.Or(failure.Check.Remedy).Then(dropping[i].showQueueRemedy())
 		}
 	}
@@ -66,28 +66,29 @@ func (r Run) findHungPorts() hungPorts {
 
 			ownFirewall := fault.Ref(checks.ServicesPortsID, checks.ServiceTarget("firewall", shown.Node))
 			if number, err := strconv.Atoi(shown.Part); err == nil && finding.Whole != ownFirewall {
-				hung[checks.PortRef(shown.Node, number, "tcp")] = hungPort{shown.Node, number}
+				hung[checks.PortRef(shown.Node, number, "tcp")] = tcpPort{shown.Node, number}
 			}
 		}
 	}
 	return hung
 }
 
-func (h hungPorts) has(ref checks.FindingRef) bool { return h[ref] != hungPort{} }
+func (h hungPorts) has(ref checks.FindingRef) bool { return h[ref] != tcpPort{} }
 
-func (p hungPort) asFault() fault.Fault { return fault.Hung.OnPort(p.node, p.number) }
+func (p tcpPort) asFault() fault.Fault { return fault.Hung.OnPort(p.node, p.number) }
 
 // showQueueRemedy returns the step that tells a hung program from a rule that drops even the node's own packets.
-func (p hungPort) showQueueRemedy() checks.Remedy {
+func (p tcpPort) showQueueRemedy() checks.Remedy {
 	return checks.Fixf("Check the listen queue. If Recv-Q exceeds Send-Q, the program hangs. If it is 0, the packets are dropped before they reach it.").
 		InspectOn(p.node, "ss -ltnp 'sport = :%d'", p.number)
 }
 
 // blameProgram returns the failure of the port without its claim about a firewall, and outside that firewall's group.
-func (p hungPort) blameProgram(failure checks.Finding) checks.Finding {
+func (p tcpPort) blameProgram(failure checks.Finding) checks.Finding {
 	failure.Message = checks.Textf("the program on %s does not respond, even on its own node", failure.Target)
 	failure.Remedy = checks.Fixf("Find out why the program that listens on port %d does not respond.", p.number).Then(p.showQueueRemedy())
 	failure.Whole = checks.FindingRef{}
+	failure.Marks.Remove(mark.SuspectsFirewall)
 
 	return headline.Mark(failure.CausedBy(p.asFault().Ref()), "a service does not respond", "the service responds again")
 }

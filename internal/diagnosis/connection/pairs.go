@@ -25,11 +25,14 @@ const consulServerPort = 8300
 
 // explainBrokenPairs gives the failures between two running nodes one cause. That is the failed ping, if one of the two
 // nodes tried to ping the other. Otherwise it is a new group, which the function returns.
-func (r Run) explainBrokenPairs(evidence runEvidence) []checks.Finding {
+func (r Run) explainBrokenPairs(evidence runEvidence, states map[string]*nodeState) []checks.Finding {
 	var groups []checks.Finding
 	pairs := slices.SortedFunc(maps.Keys(evidence.failuresByPair), func(a, b nodePair) int { return slices.Compare(a[:], b[:]) })
 	for _, pair := range pairs {
-		if !evidence.isRunning[pair[0]] || !evidence.isRunning[pair[1]] || evidence.isolated[pair[0]] || evidence.isolated[pair[1]] {
+		isAtFault := func(node string) bool {
+			return !evidence.isRunning[node] || evidence.isolated[node] || states[node].breaksConnections()
+		}
+		if slices.ContainsFunc(pair[:], isAtFault) {
 			continue
 		}
 
@@ -107,7 +110,7 @@ func hasOutageCausedBy(output judged.Output, vantage string, cause checks.Findin
 
 // describeBrokenPair returns the group for the failures of several services between two nodes.
 func (r Run) describeBrokenPair(pair nodePair, failures []*checks.Finding) checks.Finding {
-	group := r.pingCheckOr(failures[0].Check).Fail(commonVantageOf(failures), pair[0]+" and "+pair[1],
+	group := r.checkOr(checks.NetworkPingID, failures[0].Check).Fail(commonVantageOf(failures), pair[0]+" and "+pair[1],
 		"%s and %s probably cannot reach each other (both are up, but %d services cannot connect between them)",
 		pair[0], pair[1], len(subjectsOf(failures))).
 		Got("%s", listSymptoms(failures)).
@@ -116,18 +119,6 @@ func (r Run) describeBrokenPair(pair nodePair, failures []*checks.Finding) check
 		Between(pair[0], pair[1]).
 		AsGroup()
 	return headline.Mark(group, "two nodes cannot reach each other", "the two nodes reach each other again")
-}
-
-// pingCheckOr returns the check network.ping if it was selected, and otherwise the fallback.
-func (r Run) pingCheckOr(fallback *checks.Check) *checks.Check {
-	for _, output := range r.Outputs {
-		for _, check := range output.Module.Checks {
-			if check.ID == checks.NetworkPingID && r.IsSelected(check.ID) {
-				return check
-			}
-		}
-	}
-	return fallback
 }
 
 // findBlockageRemedy returns the commands that show the path and the firewall on both ends of a connection.

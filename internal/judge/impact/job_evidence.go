@@ -148,6 +148,10 @@ func (j jobOnNode) addSilence() {
 	e := j.model.evidence
 	name := "the " + j.role.Name
 
+	for _, state := range e.failures(fault.OutOfAction.On(j.node).Ref()) {
+		j.add(Fault{Finding: state, Evidence: name + " does not respond", severity: closed})
+	}
+
 	for _, ping := range e.failures(checks.PingRef(j.node)) {
 		switch {
 		case ping.Vantage != j.node && e.isReachable(j.node):

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
@@ -32,6 +33,9 @@ type Silence struct {
 	Problem string
 	// HasAnswered is set if the server has answered, but not with what the probe needs. It is then neither down nor out of reach.
 	HasAnswered bool
+
+	port    int
+	contact peer.Contact
 }
 
 // NewSilence returns the silence of a member whose port has given no usable answer.
@@ -40,7 +44,20 @@ func NewSilence(node string, port int, contact peer.Contact) Silence {
 		Node:        node,
 		Problem:     fmt.Sprintf("%s on port %d", contact, port),
 		HasAnswered: contact.State == peer.Open || contact.State == peer.WrongProtocol,
+		port:        port,
+		contact:     contact,
 	}
+}
+
+// Mark returns the member's finding with what became of the connection, which shows the state of its node.
+func (s Silence) Mark(finding checks.Finding) checks.Finding {
+	switch {
+	case s.Problem == DoesNotResolve:
+		return finding
+	case s.HasAnswered:
+		return fault.MarkAnswered(finding, s.Node, s.port)
+	}
+	return fault.MarkContact(finding, s.Node, s.port, s.contact)
 }
 
 // String returns the member and its problem. It names the port only once.
@@ -57,6 +74,7 @@ func (s Silence) String() string {
 func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, silence Silence) checks.Finding {
 	finding := check.Skip(basis, silence.Node, "from this machine, %s", silence)
 	finding.Notes = []string{fmt.Sprintf("from this machine, %s, but %s lists it as up", silence, of.Program)}
+	finding.Marks.Add(mark.ListedAsUp)
 	return finding
 }
 

@@ -27,6 +27,14 @@ const (
 	Down Kind = "down"
 	// Slow means that a service on the node responds, or receives its data, too slowly.
 	Slow Kind = "slow"
+	// OutOfAction means that the node answers pings, but none of its programs serves anybody.
+	OutOfAction Kind = "out of action"
+	// Starved means that the node has no memory left, or no space on its root file system.
+	Starved Kind = "starved"
+	// BadLink means that many of the node's packets are lost, or its large ones.
+	BadLink Kind = "bad link"
+	// Rejoining means that a member on the node runs, and is about to take its place in its cluster again.
+	Rejoining Kind = "rejoining"
 	// NoPathToConsul means that the node cannot reach a Consul server which other nodes reach.
 	NoPathToConsul Kind = "no path to Consul"
 	// NoWebAccess means that a firewall keeps the node from all web servers on the Internet, and not just from some.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/mark"
 )
 
 // MarkUnresponsive returns the failure of a service on the node that gave no usable response on the given port.
@@ -15,6 +16,7 @@ import (
 // other ports are closed. The exception is a port that is known to be blocked, because a firewall can refuse connections
 // too. In every other case, a failure of the port explains the failure of the service.
 func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact, port int, otherPorts ...int) checks.Finding {
+	failure = MarkContact(failure, node, port, contact)
 	if contact.State == peer.Refused {
 		return MarkStopped(failure.CausedBy(Blocked.OnPort(node, port).Ref()), node, append([]int{port}, otherPorts...)...)
 	}
@@ -23,6 +25,32 @@ func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact,
 	}
 	failure = MarkIfHung(failure, node, contact, append([]int{port}, otherPorts...)...)
 	return MarkIfUnreachable(failure.CausedBy(checks.PortRef(node, port, "tcp")), node, contact)
+}
+
+// MarkContact returns the finding with what became of the connection to the node's TCP port, if one was tried.
+func MarkContact(finding checks.Finding, node string, port int, contact peer.Contact) checks.Finding {
+	reaction := mark.Answered
+	switch {
+	case contact.State == "":
+		return finding
+	case contact.State == peer.Open:
+		reaction = mark.Accepted
+	case contact.State == peer.AcceptsButSilent:
+		reaction = mark.Mute
+	case contact.State == peer.Refused:
+		reaction = mark.Refused
+	case !contact.ReachedHost():
+		reaction = mark.Dropped
+	}
+
+	finding.Marks.SetContact(mark.Contact{Node: node, Port: port, Reaction: reaction})
+	return finding
+}
+
+// MarkAnswered returns the finding with the fact that a program has answered on the node's TCP port.
+func MarkAnswered(finding checks.Finding, node string, port int) checks.Finding {
+	finding.Marks.SetContact(mark.Contact{Node: node, Port: port, Reaction: mark.Answered})
+	return finding
 }
 
 // MarkIfHung returns the failure of a service, marked as the reason for its silent ports if it is silent on its own node.

@@ -56,8 +56,11 @@ const (
 	NeedsAmavisRestart Trait = "needs a restart of amavis"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
-	// GotNoResponse marks the failure of a port that is silent although its node is up, for which a firewall is blamed.
-	GotNoResponse Trait = "got no response"
+	// SuspectsFirewall marks the failure of a port, or a group of them, that blames a firewall which no probe has seen. That
+	// is true only if the port's program was working, which the diagnosis decides.
+	SuspectsFirewall Trait = "suspects a firewall"
+	// ListedAsUp marks the skip for a member that gives this machine no answer, while the other members vouch for it.
+	ListedAsUp Trait = "listed as up"
 	// HasStandby marks a failed health check in Consul whose work another node does.
 	HasStandby Trait = "has a standby"
 	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.

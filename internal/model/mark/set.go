@@ -1,6 +1,9 @@
 package mark
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // A Set holds the marks of one finding. A change leaves the copies of the finding as they are.
 //
@@ -19,6 +22,7 @@ type content struct {
 	reserve  *Reserve
 	revision *Revision
 	hidden   *Hidden
+	contact  *Contact
 	public   *PublicCertificate
 	headline Headline
 	reading  any
@@ -34,6 +38,7 @@ type content struct {
 	lostSpares      []Spare
 	formerNames     []Name
 	crashLines      map[string][]string
+	uptimes         map[string]time.Duration
 
 	occupiedBytes, diskBytes uint64
 
@@ -69,6 +74,12 @@ func (s Set) Traits() []Trait { return s.read().traits }
 func (s *Set) Add(trait Trait) {
 	c := s.detach()
 	c.traits = append(slices.Clip(c.traits), trait)
+}
+
+// Remove removes a trait.
+func (s *Set) Remove(trait Trait) {
+	c := s.detach()
+	c.traits = slices.DeleteFunc(slices.Clone(c.traits), func(other Trait) bool { return other == trait })
 }
 
 // Has reports whether the finding has the trait.

@@ -165,6 +165,18 @@ func PortOwnerRefs(node string, port platform.Port) []checks.FindingRef {
 	return nil
 }
 
+// unitsByMemberCheck maps each check that queries a cluster's member, which is its target, to that member's unit.
+var unitsByMemberCheck = map[string]string{
+	checks.DirectoryReachableID: LDAP.Unit,
+	checks.KafkaBrokersID:       Kafka.Unit,
+	checks.MeshAgentID:          Consul.Unit,
+	checks.PostgresAgreementID:  Patroni.Unit,
+	checks.ZooKeeperModeID:      ZooKeeper.Unit,
+}
+
+// UnitOfMemberCheck returns the unit of the cluster members that a check queries, or "" for any other check.
+func UnitOfMemberCheck(checkID string) string { return unitsByMemberCheck[checkID] }
+
 // UnitsWithData returns the units that cannot work without a store's files.
 func UnitsWithData(store checks.DataStore) []string {
 	var units []string
