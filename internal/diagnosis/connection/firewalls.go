@@ -5,6 +5,7 @@ package connection
 // the run refuses the first nodes, and accepts the later ones. Only other modules know whether the program was working.
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -79,7 +80,8 @@ func portOf(finding *checks.Finding) tcpPort {
 
 // describeTimeouts returns a clause on the failures of one node's ports.
 func describeTimeouts(failures []*checks.Finding) checks.Text {
-	clients := xslices.SortedUnique(xslices.Map(failures, func(failure *checks.Finding) string { return failure.Vantage }))
+	// A finding that stands for many probing nodes names none.
+	clients := xslices.SortedUnique(xslices.Map(failures, func(failure *checks.Finding) string { return cmp.Or(failure.Vantage, "many nodes") }))
 	ports := xslices.Map(failures, func(failure *checks.Finding) int { return portOf(failure).number })
 
 	return checks.Textf("connections from %s to %s time out on %s",
