@@ -96,7 +96,7 @@ func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
 	var rows []detailRow
 	for _, relation := range incident.Relations {
 		lines := slices.DeleteFunc(entry.linesRelatedAs(relation), isRisk)
-		if busy := xslices.Filter(lines, isTooBusy); len(busy) > 0 {
+		if busy := xslices.Filter(lines, isTooBusy); len(busy) > 0 && !d.isVerbose {
 			rows = append(rows, detailRow{label: labelEffect, text: d.summarizeOverload(entry.withLines(busy))})
 			lines = slices.DeleteFunc(lines, isTooBusy)
 		}

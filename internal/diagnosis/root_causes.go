@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/judge/causes"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -92,6 +93,11 @@ func (d *diagnosis) linkDeclaredCauses() {
 
 func isGrouped(v *graph.Vertex) bool { return v.Whole != checks.FindingRef{} }
 
+// isPlannedState reports whether a group is the state of a node under maintenance, which covers all that it explains.
+func isPlannedState(group *graph.Vertex) bool {
+	return group.Marks.Has(mark.NodeState) && group.IsWaived() && !hasOwnWaiver(group)
+}
+
 // linkConsequence adds the edge to the root cause. Unless the finding is an outage, it is folded, and inherits any waiver
 // of the root cause. The outage of a symptom passes to the root cause; see [availability.MarkOutages].
 func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
@@ -115,8 +121,8 @@ func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
 // findPossibleGroupMembers maps each group to the findings that may become its members. If the group is waived, it waives
 // those findings too.
 //
-// A finding cannot become a member if a waiver matches it, or if a maintenance window covers it but not the group. A member
-// must not weigh more in the verdict than the group. A group that a waiver names takes only findings of its own check.
+// A finding cannot become a member if it is already waived, or if a waiver matches it. A member must not weigh
+// more in the verdict than the group. A waived group takes only findings of its own check, unless it is a planned state.
 func (d *diagnosis) findPossibleGroupMembers() map[*graph.Vertex][]*graph.Vertex {
 	groups := map[checks.FindingRef]*graph.Vertex{}
 	for _, v := range d.graph.Vertices {
@@ -129,13 +135,13 @@ func (d *diagnosis) findPossibleGroupMembers() map[*graph.Vertex][]*graph.Vertex
 	for _, member := range d.graph.Vertices {
 		group := groups[member.Whole]
 		namesMember := func(waiver checks.Waiver) bool { return waiver.Matches(*member.Finding) }
-		if group == nil || hasOwnWaiver(member) || member.IsWaived() && !group.IsWaived() || slices.ContainsFunc(d.waivers, namesMember) {
+		if group == nil || member.IsWaived() && (hasOwnWaiver(member) || !isPlannedState(group)) || slices.ContainsFunc(d.waivers, namesMember) {
 			continue
 		}
 
 		statusFits := group.Status == checks.Fail || member.Status == group.Status ||
 			group.Status == checks.Unknown && member.Status == checks.Warn
-		waiverFits := !hasOwnWaiver(group) || group.Check == member.Check
+		waiverFits := !group.IsWaived() || isPlannedState(group) || group.Check == member.Check
 		if statusFits && waiverFits {
 			member.Waived = cmp.Or(member.Waived, group.Waived)
 			candidates[group] = append(candidates[group], member)
@@ -169,7 +175,7 @@ func (s causeSearch) formGroup(group *graph.Vertex, candidates []*graph.Vertex, 
 	for _, member := range members {
 		s.groupOf[member] = group
 	}
-	s.isRuledOut[group] = hasOwnWaiver(group)
+	s.isRuledOut[group] = group.IsWaived() && !isPlannedState(group)
 	return true
 }
 

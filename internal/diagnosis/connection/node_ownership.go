@@ -96,6 +96,7 @@ func (r Run) groupUnder(state *nodeState, n *nodeSigns, owned []*checks.Finding,
 	worst := slices.MaxFunc(roots, func(a, b *checks.Finding) int { return judged.Severity(a.Status) - judged.Severity(b.Status) })
 	group := state.describe(nodeEntry{run: r, nodeSigns: n, members: members, check: worst.Check}).AsGroup()
 	group.Status = worst.Status
+	group.Marks.Add(mark.NodeState)
 
 	for _, finding := range owned {
 		switch {

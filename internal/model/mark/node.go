@@ -4,6 +4,9 @@ import "time"
 
 // This file has the marks from which the diagnosis concludes the state of a whole node.
 
+// NodeState marks the group that reports such a state.
+const NodeState Trait = "is the state of a node"
+
 // A Reaction is what became of an attempt to use a TCP port of a node.
 type Reaction string
 
