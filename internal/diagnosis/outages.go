@@ -86,8 +86,8 @@ func (f outageFilter) isUrgent(problem *checks.Finding) bool {
 // keep keeps a problem, and the warnings that may head its entry.
 func (f outageFilter) keep(problem *checks.Finding) {
 	f.isKept[problem] = true
-	for _, warning := range f.index.CausesFromAnyNode(problem, checks.Warn) {
-		f.isKept[warning] = f.isKept[warning] || warning.Marks.Has(mark.HeadsItsEffects)
+	for _, warning := range f.index.HeadingWarnings(problem) {
+		f.isKept[warning] = true
 	}
 }
 

@@ -1,10 +1,6 @@
 package diagnosis
 
-import (
-	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/graph"
-	"carbonio-check/internal/model/mark"
-)
+import "carbonio-check/internal/diagnosis/graph"
 
 // This file lets an observed cause head its effects, even if it is only a warning.
 //
@@ -25,8 +21,8 @@ func (d *diagnosis) linkWarningCauses() {
 }
 
 func (d *diagnosis) findWarningCause(v *graph.Vertex) *graph.Vertex {
-	for _, warning := range d.graph.CausesFromAnyNode(v, checks.Warn) {
-		canHead := warning.Marks.Has(mark.HeadsItsEffects) && warning.IsListed() && warning.Head() != v
+	for _, warning := range d.graph.HeadingWarnings(v) {
+		canHead := warning.IsListed() && warning.Head() != v
 		if canHead && warning.IsWaived() == v.IsWaived() && isLargeEnough(warning, v) {
 			return warning
 		}

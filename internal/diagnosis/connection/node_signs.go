@@ -31,7 +31,7 @@ type nodeSigns struct {
 	// What the others find.
 
 	// isRunning is as in [runEvidence].
-	isRunning, repliesToPing, hasBadLink bool
+	isRunning, repliesToPing, losesPackets bool
 	// isListedAsUp is set if Consul or another cluster hears from the node.
 	isListedAsUp bool
 	// hasAnswered is set if any program has answered any probe.
@@ -153,7 +153,7 @@ func (s platformSigns) addMarks(finding *checks.Finding, isReported bool) {
 	for _, shown := range finding.Marks.Faults() {
 		if n := s[shown.Node]; n != nil && n.isInstalled && isReported {
 			n.isStarved = n.isStarved || fault.Kind(shown.Kind) == fault.Starved
-			n.hasBadLink = n.hasBadLink || fault.Kind(shown.Kind) == fault.BadLink
+			n.losesPackets = n.losesPackets || fault.Kind(shown.Kind) == fault.BadLink
 		}
 	}
 }

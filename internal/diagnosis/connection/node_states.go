@@ -64,7 +64,7 @@ var (
 		observedAs: fault.Starved,
 	}
 	badLink = &nodeState{
-		holds:      func(n *nodeSigns) bool { return n.hasBadLink },
+		holds:      (*nodeSigns).suffersFromItsLink,
 		explains:   []symptom{dropsConnections, isSlow, losesPeer, isMissed, mayBeMissed},
 		observedAs: fault.BadLink,
 	}
@@ -132,6 +132,12 @@ func (n *nodeSigns) hasJustBooted() bool {
 
 func (n *nodeSigns) longestUptime() time.Duration {
 	return slices.Max(slices.Collect(maps.Values(n.uptimes)))
+}
+
+// suffersFromItsLink reports whether the node loses packets, and a connection to it has timed out. Lost pings alone are no
+// reason for anything, because routers and firewalls limit their rate.
+func (n *nodeSigns) suffersFromItsLink() bool {
+	return n.losesPackets && len(n.problems[dropsConnections])+len(n.problems[isSlow]) > 0
 }
 
 // isOnlySlowNode reports whether several services are slow on this node, and none elsewhere. If another node is slow too,

@@ -5,7 +5,7 @@
 //     if a node has found A on itself.
 //
 // [Index.Causes] applies the rule. [Index.Explanations] keeps those causes that can stand for B in the verdict.
-// [Index.CausesFromAnyNode] is the one departure from the rule.
+// [Index.CausesFromAnyNode] and [Index.HeadingWarnings] leave out its second part.
 package causes
 
 import (
@@ -82,6 +82,22 @@ func (x *Index[P]) CausesFromAnyNode(effect P, statuses ...checks.Status) []P {
 		causes = append(causes, x.Find(name, statuses...)...)
 	}
 	return slices.DeleteFunc(causes, func(cause P) bool { return cause == effect })
+}
+
+// HeadingWarnings returns the warnings that may head the entry of the effect; see [mark.HeadsItsEffects].
+//
+// Whoever names a ping means that the node is down, which a few lost pings do not show. They head only what names
+// [fault.BadLink].
+func (x *Index[P]) HeadingWarnings(effect P) []P {
+	var warnings []P
+	for _, name := range NamedBy(x.findingOf(effect)) {
+		if name.Check() != checks.NetworkPingID {
+			warnings = append(warnings, x.Find(name, checks.Warn)...)
+		}
+	}
+	return slices.DeleteFunc(warnings, func(warning P) bool {
+		return warning == effect || !x.findingOf(warning).Marks.Has(mark.HeadsItsEffects)
+	})
 }
 
 // Explanations yields the causes of the effect that are failures, or units that are starting or stopping, if counts returns
