@@ -96,22 +96,12 @@ func markContact(finding checks.Finding, result loginResult) checks.Finding {
 	case "", loginAnsibleTimedOut, loginNameNotFound, loginDNSUnavailable, loginOtherError:
 		return finding
 	case loginUnreachable:
-		reaction = outcome.reactionIfUnreachable()
+		reaction = reactionInError(outcome.Message)
 	default: // The server has answered.
 	}
 
 	finding.Marks.SetContact(mark.Contact{Node: result.Target.Name, Port: cmp.Or(result.Target.Ask.Port, defaultSSHPort), Reaction: reaction})
 	return finding
-}
-
-func (o loginOutcome) reactionIfUnreachable() mark.Reaction {
-	switch {
-	case o.isSilence():
-		return mark.Dropped
-	case strings.Contains(o.Message, "Connection refused"):
-		return mark.Refused
-	}
-	return mark.Mute
 }
 
 // judgeLoginBesideVault judges a failed login to a node whose password, user or address may stand in an encrypted file.

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -164,12 +165,18 @@ type loginOutcome struct {
 // isSilence reports whether nothing came back from the node. A refusal, or a connection without a greeting, shows that
 // the node is running.
 func (o loginOutcome) isSilence() bool {
-	return o.State == loginUnreachable && reportsSilence(o.Message)
+	return o.State == loginUnreachable && reactionInError(o.Message) == mark.Dropped
 }
 
-// reportsSilence reports whether an error of ssh says that nothing came back from the host.
-func reportsSilence(message string) bool {
-	return strings.Contains(message, "ssh: connect to host") && !strings.Contains(message, "Connection refused")
+// reactionInError returns what became of the connection, according to the error of an ssh that has not reached a server.
+func reactionInError(message string) mark.Reaction {
+	switch {
+	case strings.Contains(message, "Connection refused"):
+		return mark.Refused
+	case strings.Contains(message, "ssh: connect to host"):
+		return mark.Dropped
+	}
+	return mark.Mute
 }
 
 // A loginState classifies how an SSH login ended.

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -131,7 +132,7 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 // withVisitHeadline returns the finding on a failed visit with a headline of its own. It is unknown, so it would otherwise
 // get that of the whole module.
 func withVisitHeadline(finding checks.Finding, visit Visit) checks.Finding {
-	if visit.Silent > 0 || reportsSilence(visit.Why) {
+	if visit.Silent > 0 || reactionInError(visit.Why) == mark.Dropped {
 		return headline.MarkSilentNode(finding)
 	}
 	finding.Marks.SetHeadline(FleetNodesCheck.Headline)

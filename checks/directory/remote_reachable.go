@@ -128,9 +128,9 @@ func (d directoryState) judgeReachableRemotely(server *serverState) checks.Findi
 
 // reportSilence returns the failure of a server that does not respond, and for which no other server vouches.
 func reportSilence(check *checks.Check, basis checks.Basis, server *serverState) checks.Finding {
-	finding := check.Fail(basis, server.Name, "the LDAP server %s %s", server.Name, server.silence().Problem).
-		WithRemedy(silenceRemedy(server))
-	return headline.Mark(server.silence().Mark(finding), "LDAP does not respond", "LDAP responds again")
+	silence := server.silence()
+	finding := check.Fail(basis, server.Name, "the LDAP server %s %s", server.Name, silence.Problem).WithRemedy(silenceRemedy(server))
+	return headline.Mark(silence.Mark(finding), "LDAP does not respond", "LDAP responds again")
 }
 
 func silenceRemedy(server *serverState) checks.Remedy {

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -241,10 +242,7 @@ func (s trafficSet) portsToOpen() []firewall.PortRange {
 		if !s.overlaps(port.asTrafficSet() | port.sameNumberTCPPort().asTrafficSet()) {
 			continue
 		}
-		i := slices.IndexFunc(platform.Ports, func(spec platform.Port) bool {
-			return !spec.Local && spec.Covers(port.number, port.protocol)
-		})
-		ranges = append(ranges, portRangeOf(platform.Ports[i]))
+		ranges = append(ranges, portRangeOf(programs.PortSpec(port.number, port.protocol)))
 	}
 	return slices.Compact(ranges)
 }

@@ -168,9 +168,8 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	}
 	if signature.blockedPort != (firewall.PortRange{}) {
 		finding = finding.WithRemedy(openPortRemedy(j.scope, node, signature.blockedPort).Then(signature.remedy))
-		for _, other := range j.scope.Topology.Nodes {
-			finding = finding.CausedBy(fault.BadLink.On(other.Name).Ref())
-		}
+		badLinks := xslices.Map(j.scope.Topology.Nodes, func(n platform.Node) checks.FindingRef { return fault.BadLink.On(n.Name).Ref() })
+		finding = finding.CausedBy(badLinks...)
 	}
 	if signature.needsDatabase {
 		finding = finding.CausedBy(address.PostgreSQL(node))

@@ -41,7 +41,7 @@ func Explain(run Run) {
 
 	signs := run.collectSigns(evidence)
 	states := signs.concludeStates()
-	run.doubtFirewalls(states)
+	run.doubtFirewalls(signs, states)
 	groups = append(groups, run.explainBrokenPairs(evidence, states)...)
 	groups = append(groups, run.explainNodes(signs, states)...)
 

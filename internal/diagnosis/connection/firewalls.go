@@ -6,9 +6,7 @@ package connection
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
@@ -25,7 +23,7 @@ const maxListedClients = 3
 
 // doubtFirewalls rewords each suspicion of a firewall on an installed node, unless the port's program was working. The state
 // of a node is a better reason for a silent port than a firewall.
-func (r Run) doubtFirewalls(states map[string]*nodeState) {
+func (r Run) doubtFirewalls(signs platformSigns, states map[string]*nodeState) {
 	var ports, groups []*checks.Finding
 	droppedByGroup := map[checks.FindingRef][]*checks.Finding{}
 	for _, finding := range r.findings() {
@@ -60,7 +58,7 @@ func (r Run) doubtFirewalls(states map[string]*nodeState) {
 		case isDropped(failure) && !hasFirewall[port.node]:
 			*failure = doubtTimeout(*failure, port, checks.Textf("connections to %s time out", failure.Target))
 			isDoubted[failure] = true
-		case !isDropped(failure) && !evidence.wasListening(port):
+		case !isDropped(failure) && !evidence.wasListening(port, signs[port.node]):
 			*failure = doubtRefusal(*failure, port).CausedBy(evidence.starts[port]...)
 		}
 	}
@@ -114,8 +112,6 @@ type programEvidence struct {
 	responding map[programOnNode]bool
 	// servedPorts holds the ports that have greeted any node, or that work on their own node.
 	servedPorts map[checks.FindingRef]bool
-	// uptimes holds those of each probing node, by unit.
-	uptimes map[string]map[string]time.Duration
 	// starts holds the findings that the program of a port is starting.
 	starts map[tcpPort][]checks.FindingRef
 }
@@ -124,7 +120,6 @@ func (r Run) collectProgramEvidence() programEvidence {
 	e := programEvidence{
 		responding:  map[programOnNode]bool{},
 		servedPorts: map[checks.FindingRef]bool{},
-		uptimes:     map[string]map[string]time.Duration{},
 		starts:      map[tcpPort][]checks.FindingRef{},
 	}
 
@@ -140,9 +135,6 @@ func (r Run) collectProgramEvidence() programEvidence {
 			e.responding[programOnNode{programs.UnitOfMemberCheck(finding.Check.ID), finding.Target}] = true
 		}
 
-		if uptimes := finding.Marks.Uptimes(); len(uptimes) > 0 {
-			e.uptimes[finding.Vantage] = uptimes
-		}
 		for _, shown := range finding.Marks.Faults() {
 			if number, err := strconv.Atoi(shown.Part); err == nil && finding.Marks.Has(mark.InTransition) {
 				e.starts[tcpPort{shown.Node, number}] = []checks.FindingRef{checks.FaultRef(shown)}
@@ -163,19 +155,17 @@ func (e programEvidence) cannotHang(port tcpPort) bool {
 }
 
 // wasListening reports whether the program responds, and has run since before the run according to its own node.
-func (e programEvidence) wasListening(port tcpPort) bool {
-	uptimes, hasSentData := e.uptimes[port.node]
-	uptime, isKnown := uptimes[port.unit()]
-	return hasSentData && e.responds(port) && (!isKnown || uptime > maxStartTime)
+// The signs of that node may be nil.
+func (e programEvidence) wasListening(port tcpPort, n *nodeSigns) bool {
+	if n == nil || len(n.uptimes) == 0 {
+		return false
+	}
+
+	uptime, isKnown := n.uptimes[port.unit()]
+	return e.responds(port) && (!isKnown || uptime > maxStartTime)
 }
 
-// spec returns the platform's description of the port, or the zero value.
-func (p tcpPort) spec() platform.Port {
-	if i := slices.IndexFunc(platform.Ports, func(spec platform.Port) bool { return !spec.Local && spec.Covers(p.number, "tcp") }); i >= 0 {
-		return platform.Ports[i]
-	}
-	return platform.Port{}
-}
+func (p tcpPort) spec() platform.Port { return programs.PortSpec(p.number, "tcp") }
 
 // unit returns the unit that listens on the port, or "".
 func (p tcpPort) unit() string {

@@ -145,6 +145,14 @@ func ByScript(script string) *Program {
 	return find(func(p *Program) bool { return p.IsMailService() && p.script == script })
 }
 
+// PortSpec returns the description of a port that is open to other nodes, or the zero value if it is none of Carbonio's.
+func PortSpec(number int, protocol string) platform.Port {
+	if i := slices.IndexFunc(platform.Ports, func(spec platform.Port) bool { return !spec.Local && spec.Covers(number, protocol) }); i >= 0 {
+		return platform.Ports[i]
+	}
+	return platform.Port{}
+}
+
 // ByPort returns the program that should listen on a port, or nil if that is none of Carbonio's.
 func ByPort(port platform.Port) *Program {
 	if port.Exporter {
