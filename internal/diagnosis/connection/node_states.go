@@ -54,8 +54,10 @@ var (
 		describe: describeClosed,
 	}
 	justBooted = &nodeState{
-		holds:    (*nodeSigns).hasJustBooted,
-		explains: []symptom{isStarting, refusesConnections, isSlow, isTooBusy, cannotQueryCluster, losesPeer, failsHealthCheck, isMissed},
+		holds: (*nodeSigns).hasJustBooted,
+		explains: []symptom{
+			isStarting, refusesConnections, isSlow, isTooBusy, cannotQueryCluster, losesPeer, failsHealthCheck, isMissed, mayBeMissed,
+		},
 		describe: describeBoot,
 	}
 	starved = &nodeState{

@@ -181,8 +181,15 @@ func (f *Forwarding) describeFault(result forwardingResult, usable int, counted 
 		lines = []checks.Text{checks.Textf("no listener")}
 	}
 
+	// HAProxy needs a few seconds to find a member whose node has just booted.
+	var causes []checks.FindingRef
+	if slices.ContainsFunc(data.Servers, haproxy.Server.CannotReachServer) {
+		causes = xslices.Map(counted, checks.PingRef)
+	}
+
 	return pathFault{
 		members: slices.Clone(counted),
+		causes:  causes,
 		ref:     HAProxyRef(client, f.route.Port),
 		basis:   result,
 		reason:  reason,

@@ -11,6 +11,8 @@ type pathFault struct {
 	basis       checks.Basis
 	reason, got checks.Text
 	remedy      checks.Remedy
+	// causes lists what else may explain the fault.
+	causes []checks.FindingRef
 }
 
 // applyPathFaults records the fault that find returns for each report of a cluster as an obstacle. The promise of the
@@ -43,7 +45,10 @@ func applyPathFaults(findings []checks.Finding, clusters []checks.Cluster, find 
 		}
 
 		if fault, found := faultsByVantage[promise.Vantage]; found {
-			*promise = WarnOf(fault.ref, *promise, fault.basis, fault.reason).Got("%s", fault.got).WithRemedy(fault.remedy)
+			*promise = WarnOf(fault.ref, *promise, fault.basis, fault.reason).
+				Got("%s", fault.got).
+				WithRemedy(fault.remedy).
+				CausedBy(fault.causes...)
 		} else {
 			*promise = Withdraw(*promise, obstacle)
 		}
