@@ -88,7 +88,20 @@ func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr check
 	if s.AgentTokenUnknown {
 		cause = agentCheck.Ref(s.Vantage)
 	}
-	return check.CouldNotCheck(s, wholeMeshTargetName, "%s", requestErr).CausedBy(cause)
+	return check.CouldNotCheck(s, wholeMeshTargetName, "%s", requestErr).CausedBy(cause).CausedBy(s.causesOfTimeout(requestErr)...)
+}
+
+// causesOfTimeout returns the loss of each server if a request has timed out.
+func (s meshState) causesOfTimeout(requestErr checks.ProbeError) []checks.FindingRef {
+	if requestErr.Code != checks.CodeTimeout {
+		return nil
+	}
+	return s.serverPingRefs()
+}
+
+// serverPingRefs names the loss of each server. An agent sends its requests to any of them, which passes them on to the leader.
+func (s meshState) serverPingRefs() []checks.FindingRef {
+	return xslices.Map(cluster.NodeNames(s.servers), checks.PingRef)
 }
 
 // judgePendingSetups returns a warning if any setup script is waiting to be run.

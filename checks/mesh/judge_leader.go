@@ -135,9 +135,7 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 	if finding.Status == checks.Fail {
 		return finding
 	}
-
-	// An agent sends its requests to any server, which passes them on to the leader.
-	return finding.CausedBy(xslices.Map(cluster.NodeNames(s.servers), checks.PingRef)...)
+	return finding.CausedBy(s.serverPingRefs()...)
 }
 
 // isLeaderless reports whether the agent responds, but knows no leader or reaches no server.

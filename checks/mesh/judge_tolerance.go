@@ -119,7 +119,8 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	case !s.Members.succeeded():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
 			"could not check which servers are alive because %s", s.Members.Err).
-			CausedBy(agentCheck.Ref(s.Vantage))
+			CausedBy(agentCheck.Ref(s.Vantage)).
+			CausedBy(s.causesOfTimeout(s.Members.Err)...)
 
 	case s.cannotCommit():
 		finding := failureToleranceCheck.Fail(s, wholeMeshTargetName,
