@@ -325,6 +325,9 @@ func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBac
 
 	for _, backend := range down {
 		finding = finding.CausedBy(address.Port(backend.node, ldapPort))
+		if backend.HasTimedOut() {
+			finding = finding.CausedBy(fault.BadLink.On(backend.node).Ref())
+		}
 	}
 	return finding.Want("all LDAP servers marked as up")
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/causes"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
@@ -67,7 +68,7 @@ var (
 	}
 	badLink = &nodeState{
 		holds:      (*nodeSigns).suffersFromItsLink,
-		explains:   []symptom{dropsConnections, isSlow, losesPeer, isMissed, mayBeMissed},
+		explains:   []symptom{dropsConnections, isSlow, findsOthersSlow, losesPeer, isMissed, mayBeMissed},
 		observedAs: fault.BadLink,
 	}
 	slow = &nodeState{
@@ -136,10 +137,14 @@ func (n *nodeSigns) longestUptime() time.Duration {
 	return slices.Max(slices.Collect(maps.Values(n.uptimes)))
 }
 
-// suffersFromItsLink reports whether the node loses packets, and a connection to it has timed out. Lost pings alone are no
-// reason for anything, because routers and firewalls limit their rate.
+// suffersFromItsLink reports whether the node loses packets, and a connection is slow or has timed out. Lost pings alone
+// are no reason for anything, because routers and firewalls limit their rate.
 func (n *nodeSigns) suffersFromItsLink() bool {
-	return n.losesPackets && len(n.problems[dropsConnections])+len(n.problems[isSlow]) > 0
+	// A judge names the link if another program, such as HAProxy, has had the timeout.
+	namesLink := func(problem *checks.Finding) bool { return causes.IsNamedBy(problem, fault.BadLink.On(n.name).Ref()) }
+	delays := len(n.problems[dropsConnections]) + len(n.problems[isSlow]) + len(n.problems[findsOthersSlow])
+
+	return n.losesPackets && (delays > 0 || slices.ContainsFunc(n.problems[isMissed], namesLink))
 }
 
 // isOnlySlowNode reports whether several services are slow on this node, and none elsewhere. If another node is slow too,

@@ -22,6 +22,8 @@ const (
 	dropsConnections
 	// isSlow is a program that responds late or never.
 	isSlow
+	// findsOthersSlow is another node's program that responds late to this one.
+	findsOthersSlow
 	// isTooBusy is a probe of the node itself that was too late for a result.
 	isTooBusy
 	// cannotQueryCluster is any other result that the node itself lacks about a cluster.
@@ -87,6 +89,8 @@ func classify(problem *checks.Finding, node string, missed []string, isOfCluster
 		return isTooBusy, true
 	case reaction == mark.Mute, isAboutNode && (showsSlowness(problem, node) || fault.SilentToConsul.IsShownBy(problem)):
 		return isSlow, true
+	case problem.Vantage == node && fault.Slow.IsShownBy(problem):
+		return findsOthersSlow, true
 	case reaction != "", contact != nil && contact.Reaction == mark.Refused:
 		return 0, false // The program has answered, or another node has refused.
 	case problem.Peer != "" && (problem.Node == node || problem.Peer == node):

@@ -56,6 +56,9 @@ type Server struct {
 // LastCheck returns CheckStatus without the asterisk that marks a check in progress.
 func (s Server) LastCheck() string { return strings.TrimPrefix(s.CheckStatus, "* ") }
 
+// HasTimedOut reports whether the last health check ran out of time.
+func (s Server) HasTimedOut() bool { return strings.HasSuffix(s.LastCheck(), "TOUT") }
+
 // CannotReachServer reports whether the health check got no HTTP status at all, because the connection failed (L4),
 // TLS failed (L6), or the reply was not HTTP.
 func (s Server) CannotReachServer() bool {
