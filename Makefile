@@ -19,8 +19,8 @@ QUICK_TESTS := -skip '^TestSlow' $(TEST_PACKAGES)
 COUNT    := $(if $(filter 1,$(TEST_CACHE)),,-count=1)
 GO_TEST_REAL := $(GO) test -vet=off -tags real -parallel 4 -timeout 180m
 TOOL     := $(GO) tool -modfile=tools.mod
-# Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
-LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
+# An installed golangci-lint may have been built with an older Go, and then refuses this module.
+LINTER   := $(TOOL) golangci-lint
 # The linter caches results by a file's content, but with its absolute path. With the cache of a checkout that is gone,
 # it cannot read that file's nolint comments, and fails. So each checkout has a cache of its own.
 LINTER_CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/carbonio-check/lint$(CURDIR)

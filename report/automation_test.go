@@ -43,7 +43,7 @@ func TestEditsReplaceTheCommandsOfAnAutomatedFix(t *testing.T) {
 	assert.Regexp(t, `On a, correct /etc/table\.\n +- red 1\n +\+ red 3\n`, screen)
 	assert.Contains(t, screen, "number 1:\n    sudo carbonio-check all -o script=fix.sh\n    sudo bash fix.sh\n")
 	assert.NotContains(t, screen, "sed -E")
-	assert.Regexp(t, `\x1b\[[\d;]*160m- red 1\x1b\[0m\n +\x1b\[[\d;]*28m\+ red 3`, renderScreen(t, report, terminal.Terminal{Color: true}))
+	assert.Regexp(t, `\x1b\[[\d;]*160m- red 1\x1b\[m\n +\x1b\[[\d;]*28m\+ red 3`, renderScreen(t, report, terminal.Terminal{Color: true}))
 
 	page := render(t, WriteHTML, report)
 	assert.Contains(t, page, "<del>- red 1</del>\n<ins>&#43; red 3</ins>")

@@ -89,7 +89,8 @@ func (p *terminalPage) offerFixes(report Report) {
 
 func plainSpan(text string) terminal.Span { return terminal.Span{Text: text} }
 func boldSpan(text string) terminal.Span  { return terminal.Span{Text: text, Style: terminal.StyleBold} }
-func dimSpan(text string) terminal.Span   { return terminal.Span{Text: text, Style: terminal.StyleDim} }
+
+func dimSpan(text string) terminal.Span { return terminal.Span{Text: text, Style: terminal.StyleDim} }
 
 // spaced returns the span with a space before its text.
 func spaced(span terminal.Span) terminal.Span {

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -98,7 +99,7 @@ func DescribeJSONError(err error) error {
 	const cause = "the file was truncated or modified after it was written"
 
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("%s: %s has a value of the wrong type", cause, typeErr.Field)
+		return fmt.Errorf("%s: %s has a value of the wrong type", cause, cmp.Or(typeErr.Field, "a field"))
 	}
 	if timeErr, ok := errors.AsType[*time.ParseError](err); ok {
 		return fmt.Errorf("%s: the time %.40q is not in RFC 3339 format", cause, timeErr.Value)

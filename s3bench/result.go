@@ -2,6 +2,8 @@ package s3bench
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"time"
 )
 
@@ -215,9 +217,12 @@ func (s Seconds) MarshalJSON() ([]byte, error) {
 }
 
 // UnmarshalJSON decodes a number of seconds, such as 1.25.
-func (s *Seconds) UnmarshalJSON(encoded []byte) error {
+func (s *Seconds) UnmarshalJSON(encoded []byte) error { return json.Unmarshal(encoded, s) }
+
+// UnmarshalJSONFrom is like [Seconds.UnmarshalJSON], but its error names the field that holds the value.
+func (s *Seconds) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
 	var seconds float64
-	err := json.Unmarshal(encoded, &seconds)
+	err := jsonv2.UnmarshalDecode(decoder, &seconds)
 	*s = Seconds(seconds * float64(time.Second))
 	return err
 }

@@ -130,8 +130,8 @@ func TestEveryInternalFolderHasARule(t *testing.T) {
 // Each of these libraries is imported by exactly one package, so that it can be replaced.
 func TestLibraries(t *testing.T) {
 	for _, library := range []string{
+		"charm.land/lipgloss",
 		"github.com/beevik/ntp",
-		"github.com/charmbracelet/lipgloss",
 		"github.com/go-ldap/ldap",
 		"github.com/jackc/pgx",
 		"github.com/miekg/dns",

@@ -11,9 +11,9 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    # The real servers are Debian 12's packages. This tag always has the newest Go 1.26.
+    # The real servers are Debian 12's packages. This tag always has the newest Go 1.27.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init # The tests create namespaces and boot machines.
       volumes: [/tmp, /var/tmp, /root/.cache] # A machine's overlay cannot be written to the container's own.
     env:

@@ -10,7 +10,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm # This is Debian 12 with the newest Go 1.26.
+    container: golang:1.27-bookworm # This is Debian 12 with the newest Go 1.27.
     defaults:
       run:
         shell: bash

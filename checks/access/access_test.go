@@ -55,8 +55,7 @@ func newSelfSignedTLS(name string) *tls.Config {
 	}
 
 	return &tls.Config{
-		Certificates:     []tls.Certificate{{Certificate: [][]byte{encoded}, PrivateKey: private}},
-		CurvePreferences: []tls.CurveID{tls.X25519},
+		Certificates: []tls.Certificate{{Certificate: [][]byte{encoded}, PrivateKey: private}},
 		// Over a pipe, nobody would read the tickets.
 		SessionTicketsDisabled: true,
 	}

@@ -26,7 +26,8 @@ func TestSlowPastedFixesAreJudgedByTheirResult(t *testing.T) { forSeeds(t, 4, 10
 func TestScriptsAreJudgedByTheirResult(t *testing.T)         { forSeeds(t, 0, 4, testScripts) }
 func TestSlowScriptsAreJudgedByTheirResult(t *testing.T)     { forSeeds(t, 4, 60, testScripts) }
 func TestTasksAreRightForAnyChoiceOfTags(t *testing.T)       { forSeeds(t, 0, 4, testChoicesOfTags) }
-func TestSlowTasksAreRightForAnyChoiceOfTags(t *testing.T)   { forSeeds(t, 4, 100, testChoicesOfTags) }
+
+func TestSlowTasksAreRightForAnyChoiceOfTags(t *testing.T) { forSeeds(t, 4, 100, testChoicesOfTags) }
 
 func forSeeds(t *testing.T, first, end uint64, test func(*testing.T, generatedPlatform)) {
 	for seed := first; seed < end; seed++ {

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"charm.land/lipgloss/v2"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/muesli/termenv"
+	"github.com/lucasb-eyer/go-colorful"
 	"github.com/stretchr/testify/require"
 )
 
@@ -29,8 +30,9 @@ func TestAQuotedValueIsOneWord(t *testing.T) {
 
 // WCAG 2 asks for a contrast of at least 3 to 1 for bold text and symbols.
 func TestColoursAreReadableOnWhiteAndBlack(t *testing.T) {
-	for _, color := range []termenv.ANSI256Color{colorGreen, colorCyan, colorYellow, colorRed, colorMagenta} {
-		_, luminance, _ := termenv.ConvertToRGB(color).Xyz()
+	for _, color := range []lipgloss.ANSIColor{colorGreen, colorCyan, colorYellow, colorRed, colorMagenta} {
+		rgb, _ := colorful.MakeColor(color)
+		_, luminance, _ := rgb.Xyz()
 		require.Greater(t, 1.05/(luminance+0.05), 3.5, "colour %d on white", color)
 		require.Greater(t, (luminance+0.05)/0.05, 3.5, "colour %d on black", color)
 	}
@@ -78,7 +80,7 @@ func TestColours(t *testing.T) {
 
 	require.NotEqual(t, string(plain.Bytes()), string(colored.Bytes()))
 	require.Equal(t, string(plain.Bytes()), ansi.Strip(string(colored.Bytes())))
-	require.Equal(t, 7, strings.Count(string(colored.Bytes()), "\x1b[0m"), "every style except the normal one is reset")
+	require.Equal(t, 7, strings.Count(string(colored.Bytes()), "\x1b[m"), "every style except the normal one is reset")
 }
 
 func TestASCII(t *testing.T) {

@@ -1,11 +1,6 @@
 package terminal
 
-import (
-	"io"
-
-	"github.com/charmbracelet/lipgloss"
-	"github.com/muesli/termenv"
-)
+import "charm.land/lipgloss/v2"
 
 // A Style is the appearance of text on a terminal with colours.
 type Style int
@@ -25,29 +20,21 @@ const (
 // The colours are mid-tones of xterm's 256, which can be read on both white and black. Of the sixteen basic colours,
 // yellow, green and cyan are too pale on white, and querying the background would delay every run.
 const (
-	colorGreen   termenv.ANSI256Color = 28
-	colorCyan    termenv.ANSI256Color = 30
-	colorYellow  termenv.ANSI256Color = 130
-	colorRed     termenv.ANSI256Color = 160
-	colorMagenta termenv.ANSI256Color = 163
+	colorGreen   lipgloss.ANSIColor = 28
+	colorCyan    lipgloss.ANSIColor = 30
+	colorYellow  lipgloss.ANSIColor = 130
+	colorRed     lipgloss.ANSIColor = 160
+	colorMagenta lipgloss.ANSIColor = 163
 )
 
-// ansiStyles maps each Style to a lipgloss style that always emits ANSI escape sequences.
-// The field Terminal.Color decides whether colours are used, so lipgloss must not detect colour support by itself.
-var ansiStyles = func() map[Style]lipgloss.Style {
-	renderer := lipgloss.NewRenderer(io.Discard)
-	renderer.SetColorProfile(termenv.ANSI256)
-	colored := func(color termenv.ANSI256Color) lipgloss.Style {
-		return renderer.NewStyle().Foreground(lipgloss.ANSIColor(color))
-	}
-
-	return map[Style]lipgloss.Style{
-		StyleBold:    renderer.NewStyle().Bold(true),
-		StyleDim:     renderer.NewStyle().Faint(true),
-		StyleGreen:   colored(colorGreen).Bold(true),
-		StyleYellow:  colored(colorYellow).Bold(true),
-		StyleRed:     colored(colorRed).Bold(true),
-		StyleMagenta: colored(colorMagenta).Bold(true),
-		StyleCyan:    colored(colorCyan),
-	}
-}()
+// ansiStyles maps each Style to a lipgloss style, which always emits ANSI escape sequences.
+// The field Terminal.Color decides whether they are used.
+var ansiStyles = map[Style]lipgloss.Style{
+	StyleBold:    lipgloss.NewStyle().Bold(true),
+	StyleDim:     lipgloss.NewStyle().Faint(true),
+	StyleGreen:   lipgloss.NewStyle().Foreground(colorGreen).Bold(true),
+	StyleYellow:  lipgloss.NewStyle().Foreground(colorYellow).Bold(true),
+	StyleRed:     lipgloss.NewStyle().Foreground(colorRed).Bold(true),
+	StyleMagenta: lipgloss.NewStyle().Foreground(colorMagenta).Bold(true),
+	StyleCyan:    lipgloss.NewStyle().Foreground(colorCyan),
+}

@@ -128,7 +128,11 @@ func invalidJSONError(file, content string, decodeErr error) error {
 
 	location := file
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](decodeErr); ok {
-		offset := min(max(int(syntaxErr.Offset)-1, 0), len(content))
+		// The decoder has read the whole offending character.
+		read := content[:min(int(syntaxErr.Offset), len(content))]
+		_, size := utf8.DecodeLastRuneInString(read)
+		offset := len(read) - size
+
 		before := content[:offset]
 		line := strings.Count(before, "\n") + 1
 

@@ -30,6 +30,7 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 		"\x1f\x8b\x08\x00":                     "file: the file is compressed",
 		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not a JSON report",
 		"{" + bench + `, "took_seconds": "1"}`: "file: the file was truncated or modified after it was written: took_seconds has a value",
+		"{" + bench + `, "config": 1}`:         "written: a field has a value of the wrong type",
 		"{" + bench + "}\n{" + bench + "}\n":   "file contains more than one benchmark",
 	} {
 		require.NoError(t, os.WriteFile("file", []byte(content), 0o600))

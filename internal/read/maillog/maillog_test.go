@@ -104,19 +104,19 @@ func TestRsyslogRules(t *testing.T) {
 	elsewhere := Rules{SendsElsewhere: true}
 
 	for text, want := range map[string]Rules{
-		"mail.* -/var/log/mail.log\n" + local:                                                     {File: Path},
-		"mail.* @loghost\n" + local:                                                               {File: Path},
-		"$PrivDropToUser syslog\n" + local:                                                        {File: Path, User: "syslog"},
-		":msg, contains, \"connect from\" stop\n" + local:                                         {File: Path, MayFilter: true},
-		"auth.* -/var/log/carbonio.log\n#" + local:                                                {},
-		"*.*;auth.none;mail.none -/var/log/syslog\nauth.* @remote":                                {},
-		"mail.err /var/log/mail.err":                                                              {},
-		"mail.* -/var/log/mail.log\n& stop\n" + local:                                             {File: "/var/log/mail.log"},
-		"mail.* @loghost\n& stop\n" + local:                                                       elsewhere,
-		"*.* @@loghost:514":                                                                       elsewhere,
-		`action(type="omfwd" target="loghost")`:                                                   elsewhere,
-		"action(\n  type=\"omfwd\"\n  target=\"loghost\")":                                        elsewhere,
-		"mail.* /srv/logs/mail":                                                                   elsewhere,
+		"mail.* -/var/log/mail.log\n" + local:                      {File: Path},
+		"mail.* @loghost\n" + local:                                {File: Path},
+		"$PrivDropToUser syslog\n" + local:                         {File: Path, User: "syslog"},
+		":msg, contains, \"connect from\" stop\n" + local:          {File: Path, MayFilter: true},
+		"auth.* -/var/log/carbonio.log\n#" + local:                 {},
+		"*.*;auth.none;mail.none -/var/log/syslog\nauth.* @remote": {},
+		"mail.err /var/log/mail.err":                               {},
+		"mail.* -/var/log/mail.log\n& stop\n" + local:              {File: "/var/log/mail.log"},
+		"mail.* @loghost\n& stop\n" + local:                        elsewhere,
+		"*.* @@loghost:514":                                        elsewhere,
+		`action(type="omfwd" target="loghost")`:                    elsewhere,
+		"action(\n  type=\"omfwd\"\n  target=\"loghost\")":         elsewhere,
+		"mail.* /srv/logs/mail":                                    elsewhere,
 		"if $syslogfacility-text == 'mail' then {\n  action(type=\"omfwd\")\n  stop\n}\n" + local: elsewhere,
 	} {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/rsyslog.conf": text})}
