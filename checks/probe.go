@@ -137,7 +137,10 @@ func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, erro
 	untypedTargets := make([]untypedTarget, len(targets))
 	for i, target := range targets {
 		untypedTargets[i] = untypedTarget{
-			Target:  Target[any]{Name: target.Name, Node: target.Node, Address: target.Address, Ask: target.Ask},
+			Name:    target.Name,
+			Node:    target.Node,
+			Address: target.Address,
+			Ask:     target.Ask,
 			observe: func(ctx context.Context, host Host) (any, error) { return p.Observe(ctx, host, target) },
 		}
 	}

@@ -89,7 +89,7 @@ func (p *untypedProbe) decodeAll(observations []Observation, cache *resultCache)
 // decode returns the result that an observation holds.
 // If decoding fails, the result has no data at all, rather than partial data.
 func (p *untypedProbe) decode(observation *Observation) decodedObservation {
-	result := decodedObservation{Origin: Origin{source: observation}}
+	result := decodedObservation{source: observation}
 	result.params, result.data = p.newParamsAndData()
 	result.hasData, result.err = decodeObservation(observation, result.params, result.data)
 	if !result.hasData {

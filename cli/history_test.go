@@ -21,7 +21,6 @@ import (
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/screen"
 	"carbonio-check/history"
-	"carbonio-check/report"
 	"carbonio-check/runner"
 )
 
@@ -157,9 +156,16 @@ func newNightlyRun(at time.Time, nodes int) history.Run {
 				history.Measurement{Metric: "network_loss_ratio", Target: other, Vantage: node})
 		}
 
-		run.Problems = append(run.Problems, history.Problem{Since: at, Reported: at, Past: "xxxxxxxxxx", Known: report.Known{Result: report.Result{
-			Check: "storage.space", Target: "/opt", Vantage: node, Status: checks.Warn, Message: "/opt is running out of space",
-		}}})
+		run.Problems = append(run.Problems, history.Problem{
+			Since:    at,
+			Reported: at,
+			Past:     "xxxxxxxxxx",
+			Check:    "storage.space",
+			Target:   "/opt",
+			Vantage:  node,
+			Status:   checks.Warn,
+			Message:  "/opt is running out of space",
+		})
 	}
 
 	return run

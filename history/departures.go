@@ -32,7 +32,8 @@ func followNodes(stored news.NodeLists, current report.Report) (news.NodeLists, 
 		if !slices.Contains(known, renames.Node(node)) {
 			departures = append(departures, report.Change{
 				Kind:   report.ChangeUnchecked,
-				Result: report.Result{Target: node, Status: checks.Skip},
+				Target: node,
+				Status: checks.Skip,
 				Reason: node + " is gone from " + source,
 				News:   news.Facts{Nodes: []string{node}, IsDeparture: true},
 			})

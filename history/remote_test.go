@@ -131,7 +131,7 @@ func TestSilentServersWithoutTargetsGoToTheirOwnJob(t *testing.T) {
 		Check: "kafka.works", Target: "servers", Vantage: remote.VantageName, Status: checks.Unknown,
 		Message: "the state of Kafka is unknown, because svc1.example.com refuses connections on port 9092",
 	}
-	stored := Run{Nodes: []string{remote.VantageName}, Problems: []Problem{{Known: report.Known{Result: silent}}}}
+	stored := Run{Nodes: []string{remote.VantageName}, Problems: []Problem{{Result: silent}}}
 
 	assert.Len(t, stored.narrowTo(job{remote.Targets{"kafka": {"svc1.example.com:9092"}}}.report(checks.Pass)).Problems, 1)
 	assert.Empty(t, stored.narrowTo(job{remote.Targets{"kafka": {"svc11.example.com:9092"}}}.report(checks.Pass)).Problems)

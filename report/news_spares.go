@@ -58,7 +58,7 @@ func newSpareItem(name string, report Report, changes []Change) (item news.Item,
 	changes = xslices.Filter(changes, func(change Change) bool { return includesSpare(change.News.Spares, name) })
 
 	// Without a change of its own, the name has left a warning that goes on for another cluster or role.
-	item = news.Item{Kind: news.Repaired, Status: checks.Warn, Facts: news.Facts{Spares: []mark.Spare{{Of: name}}}}
+	item = news.Item{Kind: news.Repaired, Status: checks.Warn, Spares: []mark.Spare{{Of: name}}}
 	if items := listIncidentNews(report, changes); len(items) > 0 {
 		item = items[0]
 	}

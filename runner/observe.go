@@ -243,13 +243,13 @@ func (o *probeRunner) runUnlessAborted(ctx context.Context, probe scheduledProbe
 
 // newAttempt returns the record for one execution of the probe, with the current time as its start and no data yet.
 func (o *probeRunner) newAttempt(probe scheduledProbe) probeAttempt {
-	return probeAttempt{Observation: checks.Observation{
+	return probeAttempt{
 		Subject: probe.subject,
 		Kind:    probe.Kind,
 		Target:  probe.Target,
 		Vantage: o.vantage,
 		At:      time.Now(),
-	}}
+	}
 }
 
 // runProbe runs the probe within its timeout, and returns its data and error.

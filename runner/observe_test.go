@@ -530,9 +530,9 @@ func TestConcurrencyIsLimitedByDescriptors(t *testing.T) {
 // about the server.
 func TestManySmallDelaysCountAsOverload(t *testing.T) {
 	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
-	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
+	probe := scheduledProbe{subject: "m", Kind: "look"}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout / 2}}
+	attempt := probeAttempt{At: begin, Took: DefaultTimeout / 2}
 
 	for at := time.Duration(0); at < attempt.Took/5; at += 100 * time.Millisecond {
 		probeObserver.timerDelays.Record(begin.Add(at), begin.Add(at+90*time.Millisecond))
@@ -549,9 +549,9 @@ func TestManySmallDelaysCountAsOverload(t *testing.T) {
 // A probe that timed out while this machine's timers were late proves nothing, and is retried.
 func TestTimeoutDuringOverloadIsRetried(t *testing.T) {
 	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
-	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
+	probe := scheduledProbe{subject: "m", Kind: "look"}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}}
+	attempt := probeAttempt{At: begin, Took: DefaultTimeout * 9 / 10}
 	assert.False(t, probeObserver.mayBeOverloaded(probe, attempt), "no timer was late")
 
 	probeObserver.timerDelays.Record(begin.Add(time.Second), begin.Add(1200*time.Millisecond))
@@ -590,10 +590,10 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 		begin := time.Now()
 		probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
 		probeObserver.timerDelays.Record(begin.Add(time.Second), begin.Add(3*time.Second))
-		probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: test.grace}}
+		probe := scheduledProbe{subject: "m", Kind: "look", Grace: test.grace}
 
 		attempts := []probeAttempt{
-			{Observation: checks.Observation{At: begin, Took: DefaultTimeout, Data: []byte(`"no response"`)}},
+			{At: begin, Took: DefaultTimeout, Data: []byte(`"no response"`)},
 		}
 
 		probeObserver.retryOverloaded(test.ctx, Plan{probes: []scheduledProbe{probe}}, attempts)

@@ -94,7 +94,7 @@ func TestRaisedTimeoutLetsASlowProbeFinishOnABusyMachine(t *testing.T) {
 	isDoubted := func(runTimeout, ownTimeout time.Duration) bool {
 		o := probeRunner{options: Options{Timeout: runTimeout}, timerDelays: delays}
 		probe := scheduledProbe{"m", checks.PlannedProbe{Timeout: ownTimeout}}
-		return o.mayBeOverloaded(probe, probeAttempt{Observation: checks.Observation{At: start, Took: took}})
+		return o.mayBeOverloaded(probe, probeAttempt{At: start, Took: took})
 	}
 
 	assert.True(t, isDoubted(DefaultTimeout, 0))

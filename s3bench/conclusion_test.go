@@ -173,7 +173,7 @@ func TestBarShowsTheSideOfTheLimit(t *testing.T) {
 		100.1: "######|#..",
 		1e6:   "######|###",
 	} {
-		assert.Equal(t, want, page.formatBar(gauge{decision: decision{value: value, limit: 100}, HasBar: true}, minBarCells), value)
+		assert.Equal(t, want, page.formatBar(gauge{value: value, limit: 100, HasBar: true}, minBarCells), value)
 	}
 }
 

@@ -60,7 +60,7 @@ func buildGauges(result Result) []gauge {
 			gauges = append(gauges, newGauge(decisions[i]))
 		} else {
 			gauges = append(gauges, gauge{
-				decision:  decision{verdict: stored},
+				verdict:   stored,
 				Name:      criterionNames[stored.Name],
 				Source:    stored.Message,
 				shortfall: "a limit was missed",

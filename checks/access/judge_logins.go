@@ -137,7 +137,7 @@ func listRecords(result loginsResult) []loginRecord {
 
 	for _, protocol := range clientProtocols {
 		times := data.ByProtocol[protocol]
-		record := loginRecord{Record: logins.Record{Source: frontOf(protocol), Success: times.Success}}
+		record := loginRecord{Source: frontOf(protocol), Success: times.Success}
 		if !times.ServerError.IsZero() && !times.ServerError.Before(times.Success) {
 			count := max(times.RecentErrors, 1)
 			record.Failed = streak.Streak{First: times.ServerError, Last: times.ServerError, Attempts: count, Subjects: count}

@@ -212,13 +212,13 @@ var auditErrorPattern = lazyregexp.New(`^ error=(?:authentication failed for \[[
 // parseAuditLine returns the login in a line of the mailbox's audit.log.
 func parseAuditLine(text string) logins.Attempt {
 	const category = "] security - "
-	start := strings.LastIndex(text, category)
-	if start < 0 {
+	request, entry, found := strings.CutLast(text, category)
+	if !found {
 		return logins.Attempt{}
 	}
 
 	// An example is "cmd=Auth; account=ann@example.com; protocol=imap;". The mailbox's own account "zimbra" has no domain.
-	command, rest, _ := strings.Cut(text[start+len(category):], "; account=")
+	command, rest, _ := strings.Cut(entry, "; account=")
 	account, rest, _ := strings.Cut(rest, "; protocol=")
 	protocol, rest, isComplete := strings.Cut(rest, ";")
 	failure := auditErrorPattern.FindStringSubmatch(rest)
@@ -229,7 +229,6 @@ func parseAuditLine(text string) logins.Attempt {
 	}
 
 	// The client chooses its agent, and all but the last of the forwarded addresses.
-	request := text[:start]
 	forwarded := cmp.Or(findContextValue(request, "oip="), findContextValue(request, "ip="))
 	client := strings.TrimSpace(forwarded[strings.LastIndex(forwarded, ",")+1:])
 

@@ -500,8 +500,7 @@ func FuzzLoginLines(f *testing.F) {
 }
 
 func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
-	record := loginRecord{}
-	record.Protocol = logins.WebRequest
+	record := loginRecord{Protocol: logins.WebRequest}
 	record.Failed.Reason = "HTTP 500 Internal Server Error"
 
 	assert.True(t, record.mayBeSOAPFaults(platform.Release{Year: 24, Month: 5}))

@@ -93,7 +93,7 @@ func TestTheHandlersThatNginxIncludesAreQueried(t *testing.T) {
 func TestAnUnresolvedMailstoreStopsTheLookupOnlyIfItIsTheOnlyOne(t *testing.T) {
 	const status = "java.net.UnknownHostException: mbox1.example.com"
 
-	query := routeQuery{routesParams: routesParams{Mailstores: []string{"mbox1.example.com"}}, account: systemAccount}
+	query := routeQuery{Mailstores: []string{"mbox1.example.com"}, account: systemAccount}
 	assert.False(t, query.isAnsweredBy(status))
 
 	query.Mailstores = append(query.Mailstores, "mbox2.example.com")

@@ -67,7 +67,7 @@ func visitFields(value reflect.Value, name string, visit func(name string, field
 		visitFields(value.Elem(), name, visit)
 	case kind == reflect.Slice:
 		value.Set(reflect.MakeSlice(value.Type(), 1, 1))
-		if measurements, ok := value.Interface().([]checks.Measurement); ok {
+		if measurements, ok := reflect.TypeAssert[[]checks.Measurement](value); ok {
 			measurements[0].Metric = &checks.Metric{}
 		}
 		visitFields(value.Index(0), name, visit)

@@ -172,10 +172,11 @@ func TestContentsDoesNotBlameAServerForALoginThatRanOutOfTime(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		state := directoryState{directorySnapshot: directorySnapshot{
+		state := directoryState{
 			Members: newServerStates([]ldapServer{{Name: "a"}, {Name: "b"}}),
-		}}
-		state.Vantage = firstMaster
+
+			Vantage: firstMaster,
+		}
 		state.Members[0].LDAP.Contact.State = peer.Open
 		state.Members[1].LDAP.Contact.State = test.contact
 		if test.contact == "" {

@@ -146,7 +146,7 @@ func TestNothingSeen(t *testing.T) {
 }
 
 func TestIDs(t *testing.T) {
-	member := &serverState{ldapServer: ldapServer{Name: firstMaster, Address: netip.MustParseAddr("10.0.0.1")}}
+	member := &serverState{Name: firstMaster, Address: netip.MustParseAddr("10.0.0.1")}
 
 	tests := []struct{ values, want []string }{
 		{[]string{"1"}, []string{"001"}},

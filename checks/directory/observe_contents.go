@@ -119,14 +119,12 @@ func contentsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[content
 	}
 
 	params := contentsParams{
-		serversParams: serversParams{
-			Servers:       masters,
-			Login:         loginSetting.Value(scope),
-			HasLocalLogin: !isRemote,
-			IsRemote:      isRemote,
-			LocalNode:     scope.Self().Node,
-		},
-		MinAge: time.Duration(minEntryAgeSetting.Value(scope)),
+		Servers:       masters,
+		Login:         loginSetting.Value(scope),
+		HasLocalLogin: !isRemote,
+		IsRemote:      isRemote,
+		LocalNode:     scope.Self().Node,
+		MinAge:        time.Duration(minEntryAgeSetting.Value(scope)),
 	}
 	return []checks.Target[contentsParams]{{Name: directoryTarget, Ask: params}}, nil
 }

@@ -120,7 +120,7 @@ func TestServerWithLDAPSIsNotDown(t *testing.T) {
 }
 
 func TestOpenLinkDoesNotVouchForHungServer(t *testing.T) {
-	server := &serverState{ldapServer: ldapServer{Address: netip.MustParseAddr("10.0.0.2")}}
+	server := &serverState{Address: netip.MustParseAddr("10.0.0.2")}
 	link := replicationLink{Provider: "ldap://10.0.0.2", Connected: true, Phase: "Persist"}
 	snapshot := directorySnapshot{Members: []*serverState{{Last: &replicationReading{Links: []replicationLink{link}}}, server}}
 

@@ -29,7 +29,7 @@ func TestVector(t *testing.T) {
 	require.Equal(t, csnVector{"001": csn1, "002": laterCSN2}, vector,
 		"the later of two CSNs is kept; ID 000 and malformed values are ignored")
 
-	oneServer := directorySnapshot{Members: []*serverState{{}, {ldapServer: ldapServer{Replica: true}}}}
+	oneServer := directorySnapshot{Members: []*serverState{{}, {Replica: true}}}
 	require.Len(t, oneServer.parseCSNs([]string{"20261122004857.148561Z#000000#000#000000"}), 1)
 }
 
@@ -39,11 +39,11 @@ var firstReadingTime = time.Date(2026, 11, 22, 1, 0, 0, 0, time.UTC)
 // serverWithCSNs returns a responding server that has the same CSNs in its first and last reading.
 func serverWithCSNs(node string, csns ...string) *serverState {
 	return &serverState{
-		ldapServer: ldapServer{Name: node},
-		LDAP:       portResult{Contact: peer.Contact{State: peer.Open}},
-		User:       rootDN,
-		First:      &replicationReading{At: firstReadingTime, CSNs: csns},
-		Last:       &replicationReading{At: firstReadingTime.Add(maxConvergenceWait), CSNs: csns},
+		Name:  node,
+		LDAP:  portResult{Contact: peer.Contact{State: peer.Open}},
+		User:  rootDN,
+		First: &replicationReading{At: firstReadingTime, CSNs: csns},
+		Last:  &replicationReading{At: firstReadingTime.Add(maxConvergenceWait), CSNs: csns},
 	}
 }
 
@@ -232,7 +232,7 @@ func TestJudgeAgreements(t *testing.T) {
 			m := serverWithCSNs("a", csn1)
 			m.Config = &test.config
 			v := stateWithInventory(t, m, serverWithCSNs("b", csn1), serverWithCSNs("c", csn1),
-				&serverState{ldapServer: ldapServer{Name: "r", Replica: true}})
+				&serverState{Name: "r", Replica: true})
 
 			f := v.judgeAgreements(v.Members[0])
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), test.want), f.Message)

@@ -21,15 +21,17 @@ func upServer(node string, replica bool) *serverState {
 
 func downServer(node string, replica bool) *serverState {
 	return &serverState{
-		ldapServer: ldapServer{Name: node, Replica: replica},
-		LDAP:       portResult{Contact: peer.Contact{State: peer.NoResponse}},
+		Name:    node,
+		Replica: replica,
+		LDAP:    portResult{Contact: peer.Contact{State: peer.NoResponse}},
 	}
 }
 
 func unprobedServer(node string, replica bool) *serverState {
 	return &serverState{
-		ldapServer: ldapServer{Name: node, Replica: replica},
-		LDAP:       portResult{ProbeError: checks.ProbeError{Code: checks.CodeOverloaded}},
+		Name:    node,
+		Replica: replica,
+		LDAP:    portResult{ProbeError: checks.ProbeError{Code: checks.CodeOverloaded}},
 	}
 }
 
@@ -302,7 +304,7 @@ func TestUnlisted(t *testing.T) {
 		"a replica of nobody": {
 			members: []*serverState{
 				upServer("a", false),
-				{ldapServer: ldapServer{Name: "b", Replica: true}, Config: &replicationConfig{}},
+				{Name: "b", Replica: true, Config: &replicationConfig{}},
 			},
 			judge: agreementsFindingOf(1),
 			want:  checks.Fail,

@@ -8,7 +8,7 @@ import (
 )
 
 func typedServer(name, address string, port uint16, providers ...string) *serverState {
-	server := &serverState{ldapServer: ldapServer{Name: name, Address: netip.MustParseAddr(address), Port: port}, Config: &replicationConfig{}}
+	server := &serverState{Name: name, Address: netip.MustParseAddr(address), Port: port, Config: &replicationConfig{}}
 	for _, provider := range providers {
 		server.Config.Agreements = append(server.Config.Agreements, syncAgreement{Provider: provider})
 	}

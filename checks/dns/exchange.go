@@ -147,7 +147,7 @@ func (x *serverExchange) addQuery(question dnsQuestion) *dnsQuery {
 	x.added[question] = true
 
 	wireQuestion, valid := toWireQuestion(question)
-	query := &dnsQuery{dnsAnswer: dnsAnswer{dnsQuestion: question, InvalidName: !valid}, wireQuestion: wireQuestion}
+	query := &dnsQuery{dnsQuestion: question, InvalidName: !valid, wireQuestion: wireQuestion}
 	x.queries = append(x.queries, query)
 	if !valid {
 		return nil

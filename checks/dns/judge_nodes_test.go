@@ -10,7 +10,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -143,8 +142,9 @@ func TestTypicalLatencies(t *testing.T) {
 		}
 
 		return probingNode{
-			View: cluster.View[resolverState]{Vantage: name, Members: []resolverState{resolver}},
-			conf: resolvConf{Upstream: upstream},
+			Vantage: name,
+			Members: []resolverState{resolver},
+			conf:    resolvConf{Upstream: upstream},
 		}
 	}
 
@@ -171,7 +171,7 @@ func TestAllResolversReturn(t *testing.T) {
 	}
 
 	allReturnTheAddress := func(resolvers ...resolverState) bool {
-		return probingNode{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question,
+		return probingNode{Members: resolvers}.allResolversReturn(question,
 			"10.0.0.1")
 	}
 

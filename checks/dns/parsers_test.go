@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakedns"
 )
@@ -249,7 +248,7 @@ func TestSPF(t *testing.T) {
 			resolver := resolverState{answerIndex: newAnswerPool().newIndex(resolverData{Answers: answers})}
 
 			problem, unresolved := probingNode{
-				View: cluster.View[resolverState]{Members: []resolverState{resolver}},
+				Members: []resolverState{resolver},
 			}.evaluateSPF("example.com", record)
 
 			got := problem.String()

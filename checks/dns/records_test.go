@@ -14,8 +14,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"carbonio-check/checks/cluster"
 )
 
 func TestParseSPFRecordValidity(t *testing.T) {
@@ -98,7 +96,7 @@ func TestSPFLimits(t *testing.T) {
 	}
 
 	resolver := resolverState{answerIndex: newAnswerPool().newIndex(data)}
-	vantage := probingNode{View: cluster.View[resolverState]{Members: []resolverState{resolver}}}
+	vantage := probingNode{Members: []resolverState{resolver}}
 
 	lookups := func(n int) string { return strings.Repeat("a:one.example.net ", n) }
 

@@ -24,7 +24,7 @@ func TestPropertiesKeepTheirFirstBackup(t *testing.T) {
 }
 
 func TestStorageOfAnotherClusterIsNotMoved(t *testing.T) {
-	remedy := reformatStorageRemedy(brokerState{brokerData: brokerData{ClusterID: "wrong"}}, "right")
+	remedy := reformatStorageRemedy(brokerState{ClusterID: "wrong"}, "right")
 
 	for clusterID, wantMoved := range map[string]bool{"wrong": true, "right": false} {
 		disk := checkstest.NewDisk(t, map[string]string{kafkaDataDir[1:] + "/meta.properties": "cluster.id=" + clusterID + "\n"})
@@ -39,7 +39,7 @@ func TestBrokerWithTheOnlyCopyIsNotFormatted(t *testing.T) {
 	state := clusterState{
 		mode:       modeKRaft,
 		quorum:     &metadataQuorum{},
-		responding: []brokerState{{brokerData: brokerData{ClusterID: "right"}}},
+		responding: []brokerState{{ClusterID: "right"}},
 		partitions: []partitionState{{hasLeader: true, liveISR: []string{"svc1"}}, {reportedISR: []string{"svc3"}}},
 	}
 	assert.NotContains(t, state.emptyStorageRemedy("svc3").String(), "kafka-storage")

@@ -295,7 +295,7 @@ func (s *backendDiscovery) connect(
 
 	state := tlsConn.ConnectionState()
 	return tlsResumptionAttempt{
-		Contact:   peer.Contact{State: peer.Open},
+		State:     peer.Open,
 		newTicket: ticket,
 		resumed:   state.DidResume,
 		chain:     state.PeerCertificates,

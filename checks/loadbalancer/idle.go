@@ -103,7 +103,7 @@ func (s publicService) holdIdleConnection(
 
 	ending, err := peer.ClassifyIOError(ctx, err)
 	return idleConnectionOutcome{
-		Contact:      peer.Contact{State: peer.Open},
+		State:        peer.Open,
 		OpenFor:      time.Since(start).Round(time.Second),
 		ClosedByPeer: ending.State != peer.AcceptsButSilent,
 	}, err

@@ -156,7 +156,7 @@ func (s publicService) runDialogue(ctx context.Context, conn net.Conn, name stri
 		}
 	}
 	if s.request == "" {
-		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+		return serviceData{State: peer.Open}, nil
 	}
 
 	if _, err := io.WriteString(conn, s.requestFor(name)); err != nil {
@@ -172,16 +172,16 @@ func (s publicService) readReply(ctx context.Context, reader *bufio.Reader) (ser
 		return serviceDataFromError(ctx, err)
 	}
 	if s.replyPattern.Match(line) {
-		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+		return serviceData{State: peer.Open}, nil
 	}
 
 	// Keep the first line. If the expected reply follows as the second line, the server's first line was a response to
 	// something that the load balancer had sent, such as a PROXY header.
 	firstLine := truncateReply(line)
 	if next, _, err := reader.ReadLine(); s.greeting != "" && err == nil && s.replyPattern.Match(next) {
-		return serviceData{Contact: peer.Contact{State: peer.Open}, UnsolicitedReply: firstLine}, nil
+		return serviceData{State: peer.Open, UnsolicitedReply: firstLine}, nil
 	}
-	return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: firstLine}}, nil
+	return serviceData{State: peer.WrongProtocol, Words: firstLine}, nil
 }
 
 // serviceDataFromError returns the probe data for a dialogue that ended with err.

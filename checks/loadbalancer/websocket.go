@@ -73,7 +73,7 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 	if response.StatusCode != http.StatusSwitchingProtocols ||
 		response.Header.Get("Sec-WebSocket-Accept") != sampleWebSocketAccept {
 		status := "HTTP " + strconv.Itoa(response.StatusCode)
-		return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: status}}, nil
+		return serviceData{State: peer.WrongProtocol, Words: status}, nil
 	}
 
 	if _, err = io.WriteString(conn, webSocketPingFrame); err != nil {
@@ -84,11 +84,11 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 		return serviceDataFromError(ctx, err)
 	}
 	if unexpected != "" {
-		return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: unexpected}}, nil
+		return serviceData{State: peer.WrongProtocol, Words: unexpected}, nil
 	}
 
 	_, _ = io.WriteString(conn, webSocketCloseFrame) // The WebSocket has worked, even if closing it fails.
-	return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
+	return serviceData{State: peer.Open}, nil
 }
 
 // judgeWebSockets returns a finding for each probing node's WebSocket probe.

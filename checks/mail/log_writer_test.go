@@ -41,9 +41,11 @@ func TestCauseOfAStoppedLog(t *testing.T) {
 	} {
 		now := time.Now()
 		s := state{
-			syslogDaemon: syslogDaemon{name: "rsyslog", pid: 7, rules: maillog.Rules{File: programs.MailLog}},
-			gap:          maillog.Gap{LastLine: now.Add(-time.Hour), LastActivity: now.Add(-time.Minute), IsInJournal: true},
-			free:         1 << 30,
+			name:  "rsyslog",
+			pid:   7,
+			rules: maillog.Rules{File: programs.MailLog},
+			gap:   maillog.Gap{LastLine: now.Add(-time.Hour), LastActivity: now.Add(-time.Minute), IsInJournal: true},
+			free:  1 << 30,
 		}
 		test.change(&s)
 

@@ -44,12 +44,10 @@ type fakeMailstore struct {
 
 func newFakeMailstore() *fakeMailstore {
 	return &fakeMailstore{
-		Directory: provisioningtest.Directory{
-			Global:   provisioningtest.Values{provisioning.SMTPHostname: {sidecarHost}, provisioning.SMTPPort: {"20025"}},
-			Servers:  map[string]provisioningtest.Values{ownMailstore: {}},
-			Domains:  map[string]provisioningtest.Values{"example.com": {}},
-			Accounts: map[string]provisioningtest.Values{spamAccount: provisioningtest.SystemAccount(ownMailstore), "ann@example.com": nil},
-		},
+		Global:   provisioningtest.Values{provisioning.SMTPHostname: {sidecarHost}, provisioning.SMTPPort: {"20025"}},
+		Servers:  map[string]provisioningtest.Values{ownMailstore: {}},
+		Domains:  map[string]provisioningtest.Values{"example.com": {}},
+		Accounts: map[string]provisioningtest.Values{spamAccount: provisioningtest.SystemAccount(ownMailstore), "ann@example.com": nil},
 		files:    map[string]string{},
 		commands: map[string]string{},
 		servers:  map[string]func(net.Conn){},

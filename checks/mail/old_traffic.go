@@ -51,7 +51,9 @@ func (j *trafficJudge) upgrade() {
 	}
 	refusals := postfixlog.Failures{
 		Route:       postfixlog.RouteFromOutside,
-		Streak:      streak.Streak{Reason: old.Refusal, First: j.now, Last: j.now},
+		Reason:      old.Refusal,
+		First:       j.now,
+		Last:        j.now,
 		IsBounce:    true,
 		Clients:     old.RefusedClients,
 		FailedTable: old.FailedTable,

@@ -21,9 +21,10 @@ func (q queueData) estimateProgress() queueProgress {
 	groups := xslices.Map(q.Reasons, func(reason deferralReason) deferralGroup {
 		tally := messageTally{Messages: reason.Messages, Oldest: reason.Oldest}
 		return deferralGroup{
-			Failure:     delivery.ParseFailure(reason.Text),
-			waitingMail: waitingMail{All: tally, SinceDelivery: tally},
-			Example:     reason.Text,
+			Failure:       delivery.ParseFailure(reason.Text),
+			All:           tally,
+			SinceDelivery: tally,
+			Example:       reason.Text,
 		}
 	})
 	progress.Groups = mergeGroups(groups, func(group deferralGroup) string { return fmt.Sprint(group.Failure) })

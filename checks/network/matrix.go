@@ -49,7 +49,7 @@ func pingBlocker(ping checks.Echo, from, to netip.Addr) packetBlocker {
 	if ping.Stop != "" && ping.Stop != checks.StopReasonLocalFirewall && !ping.By.IsValid() {
 		return blockerSenderRoute
 	}
-	return portOutcome{Contact: peer.Contact{State: peer.Rejected, By: ping.By, Words: ping.Stop}}.blocker(from, to)
+	return portOutcome{State: peer.Rejected, By: ping.By, Words: ping.Stop}.blocker(from, to)
 }
 
 // A linkState records which traffic from one node to another passed and which failed.

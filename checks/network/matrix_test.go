@@ -31,7 +31,7 @@ func testNode(index int) *indexedNode {
 // groupOf returns an outcome group with a single port.
 func groupOf(port transportPort, state peer.ContactState) portsWithSameOutcome {
 	return portsWithSameOutcome{
-		portOutcome{Contact: peer.Contact{State: state}},
+		portOutcome{State: state},
 		portsByProtocol{port.protocol: {port.number}},
 	}
 }

@@ -145,7 +145,7 @@ func connectToService(ctx context.Context, host checks.Host, hostPort string, tr
 
 	attempt, proxyErr := tryProxy(proxyCtx, host, hostPort)
 	if attempt.Outcome == httpproxy.Reached {
-		return outboundData{Contact: peer.Contact{State: peer.Open}, Proxy: attempt.Proxy}, nil
+		return outboundData{State: peer.Open, Proxy: attempt.Proxy}, nil
 	}
 
 	data, err := connectDirectly(ctx, host, hostPort)

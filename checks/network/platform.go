@@ -113,7 +113,7 @@ func (p *platformIndex) nodeNamed(name string) *indexedNode {
 	if info := p.nodesByName[name]; info != nil {
 		return info
 	}
-	return &indexedNode{Node: platform.Node{Name: name}, index: unknownNodeIndex}
+	return &indexedNode{Name: name, index: unknownNodeIndex}
 }
 
 // nodeNamedIgnoringCase returns the node with the name of a probing node. The name may differ in case from that in the

@@ -46,8 +46,8 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 		})
 
 		data, err := json.Marshal([]portsWithSameOutcome{
-			{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{protocolTCP: open}},
-			{portOutcome{Contact: peer.Contact{State: test.state}}, portsByProtocol{protocolTCP: test.ports}},
+			{portOutcome{State: peer.Open}, portsByProtocol{protocolTCP: open}},
+			{portOutcome{State: test.state}, portsByProtocol{protocolTCP: test.ports}},
 		})
 		require.NoError(t, err)
 

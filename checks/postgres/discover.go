@@ -67,7 +67,8 @@ func ListPatroniEntries(ctx context.Context, network checks.Network, node platfo
 
 func (m listedMember) toEntry() PatroniEntry {
 	entry := PatroniEntry{
-		NamedServer:  NamedServer{Name: m.Name, Host: m.Host},
+		Name:         m.Name,
+		Host:         m.Host,
 		PostgresPort: m.Port,
 		APIPort:      m.apiPort(),
 		IsLeader:     m.isLeader(),

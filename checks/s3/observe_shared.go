@@ -92,7 +92,7 @@ func observeSharedBucket(
 
 	session, err := openSession(host, params.Bucket)
 	if err != nil {
-		return sharedBucketData{bucketData: bucketData{OpenErr: err.Error()}}, nil
+		return sharedBucketData{OpenErr: err.Error()}, nil
 	}
 	defer session.client.Close()
 

@@ -114,7 +114,7 @@ func observeBrokerMetrics(ctx context.Context, host checks.Host, _ targetWithout
 		return brokerMetrics{Contact: contact, AMQPAddress: findAMQPAddress(host)}, err
 	}
 	return brokerMetrics{
-		Contact:     peer.Contact{State: peer.Open},
+		State:       peer.Open,
 		Status:      response.Status,
 		Values:      parseBrokerMetrics(string(response.Body)),
 		AMQPAddress: findAMQPAddress(host),

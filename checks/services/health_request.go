@@ -78,7 +78,7 @@ func sendHealthRequest(ctx context.Context, network checks.Network, check meshde
 
 	response, err := client.Do(request)
 	if errors.Is(err, errForeignRedirect) {
-		return healthResponse{HTTPResponse: peer.HTTPResponse{Status: response.StatusCode}}, errForeignRedirect
+		return healthResponse{Status: response.StatusCode}, errForeignRedirect
 	}
 	if err != nil {
 		return healthResponse{}, withoutURL(err)
@@ -89,7 +89,7 @@ func sendHealthRequest(ctx context.Context, network checks.Network, check meshde
 	if len(body) > maxHealthReplyBytes {
 		err = fmt.Errorf("the response is larger than %d bytes", maxHealthReplyBytes)
 	}
-	return healthResponse{HTTPResponse: peer.HTTPResponse{Status: response.StatusCode, Body: body}, bodyErr: err}, nil
+	return healthResponse{Status: response.StatusCode, Body: body, bodyErr: err}, nil
 }
 
 func withoutURL(err error) error {

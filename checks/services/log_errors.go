@@ -174,7 +174,7 @@ func parseJavaLines(lines []string, isConsole bool) []logError {
 		previous   string
 	)
 	begin := func(logger string) {
-		current = &logError{errorShape: errorShape{Logger: logger}}
+		current = &logError{Logger: logger}
 		found = append(found, current)
 	}
 

@@ -67,10 +67,10 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 	}
 
 	if runstate.IsInitScriptOverdue(ctx, host, data.Units) {
-		failures[runstate.InitScript.Unit] = unitFailure{History: runstate.History{IsOverdue: true}}
+		failures[runstate.InitScript.Unit] = unitFailure{IsOverdue: true}
 	}
 	if runstate.IsMariaDBRecovering(ctx, host) {
-		failures[programs.MariaDB.Unit] = unitFailure{History: runstate.History{IsRecovering: true}}
+		failures[programs.MariaDB.Unit] = unitFailure{IsRecovering: true}
 	}
 	return failures, nil
 }

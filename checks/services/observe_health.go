@@ -185,7 +185,7 @@ func requestHealth(ctx context.Context, host checks.Host, target checks.Target[h
 	if reply.isBareError() || isRedirected || gaveUpBeforeConsul {
 		switch status := findConsulStatus(ctx, host, endpoint.Definition); {
 		case status == consulPassing:
-			reply, err = healthReply{Contact: peer.Contact{State: peer.Open}, PassesInConsul: true}, nil
+			reply, err = healthReply{State: peer.Open, PassesInConsul: true}, nil
 		case status != "" && isRedirected:
 			reply, err = newHealthReply(ctx, response, nil)
 		}
@@ -224,7 +224,7 @@ func newHealthReply(ctx context.Context, response healthResponse, err error) (he
 	}
 
 	return healthReply{
-		Contact:      peer.Contact{State: peer.Open},
+		State:        peer.Open,
 		Status:       response.Status,
 		Dependencies: append(parseCarbonioDependencies(response.HTTPResponse), parseQuarkusDependencies(response.HTTPResponse)...),
 	}, nil

@@ -90,7 +90,7 @@ func observeMeshRegistration(
 		return meshRegistrationData{}, err
 	}
 
-	data := meshRegistrationData{Contact: peer.Contact{State: peer.Open}}
+	data := meshRegistrationData{State: peer.Open}
 	for _, entry := range registered {
 		if entry.Proxy.DestinationServiceName != "" {
 			data.Sidecars = append(data.Sidecars, entry.Proxy.DestinationServiceName)

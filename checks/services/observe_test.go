@@ -153,7 +153,7 @@ func TestObserveUnits(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, unitsData{
 		Units: []systemd.UnitDetails{
-			{Unit: systemd.Unit{Name: "carbonio-files.service", Load: "loaded", Active: "active"}, By: []string{}},
+			{Name: "carbonio-files.service", Load: "loaded", Active: "active", By: []string{}},
 		},
 		MeshServices: []string{"carbonio-files"},
 	}, got)

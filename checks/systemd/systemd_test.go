@@ -75,13 +75,11 @@ func TestShowDetails(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []UnitDetails{
 		{
-			Unit: Unit{
-				Name:   "carbonio-appserver.service",
-				Load:   "loaded",
-				File:   "disabled",
-				Active: "active",
-				Sub:    "running",
-			},
+			Name:     "carbonio-appserver.service",
+			Load:     "loaded",
+			File:     "disabled",
+			Active:   "active",
+			Sub:      "running",
 			Type:     "notify",
 			Result:   "success",
 			Restarts: 7,
@@ -90,7 +88,11 @@ func TestShowDetails(t *testing.T) {
 			PID:      812,
 		},
 		{
-			Unit:      Unit{Name: "carbonio-certbot.service", Load: "loaded", File: "", Active: "inactive", Sub: "dead"},
+			Name:      "carbonio-certbot.service",
+			Load:      "loaded",
+			File:      "",
+			Active:    "inactive",
+			Sub:       "dead",
 			By:        []string{"carbonio-certbot.timer"},
 			Triggered: true,
 		},

@@ -76,10 +76,10 @@ func observeJanus(ctx context.Context, host checks.Host) (janusStatus, error) {
 	}
 	if err := response.DecodeJSON(&info); err != nil || info.Janus != "server_info" {
 		detail := fmt.Sprintf("Janus server (HTTP status %d)", response.Status)
-		return janusStatus{Contact: peer.Contact{State: peer.WrongProtocol, Words: detail}}, nil
+		return janusStatus{State: peer.WrongProtocol, Words: detail}, nil
 	}
 
-	status := janusStatus{Contact: peer.Contact{State: peer.Open}, PublicAddresses: info.PublicIPs}
+	status := janusStatus{State: peer.Open, PublicAddresses: info.PublicIPs}
 	if len(status.PublicAddresses) == 0 && info.PublicIP != "" {
 		status.PublicAddresses = []string{info.PublicIP}
 	}

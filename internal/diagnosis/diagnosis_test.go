@@ -56,8 +56,12 @@ func newDiagnosis(findings ...checks.Finding) *diagnosis {
 
 	collector := fixedCollector{[]checks.Cluster{database}}
 	return &diagnosis{
-		Run:      Run{Collector: collector, Selection: collector, Scope: scope, Facts: checks.Facts{}, Outputs: outputs},
-		moduleOf: func(*checks.Check) *checks.Module { return &checks.Module{} },
+		Collector: collector,
+		Selection: collector,
+		Scope:     scope,
+		Facts:     checks.Facts{},
+		Outputs:   outputs,
+		moduleOf:  func(*checks.Check) *checks.Module { return &checks.Module{} },
 	}
 }
 

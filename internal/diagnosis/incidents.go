@@ -73,7 +73,11 @@ func (i *draft) listFindings() {
 func newMember(v *graph.Vertex) incident.Member {
 	refOf := func(v *graph.Vertex) incident.Ref { return incident.Ref{Check: v.Check.ID, Target: v.Target} }
 	member := incident.Member{
-		Identity: incident.Identity{Finding: v.Position, Ref: refOf(v), Vantage: v.Vantage, Status: v.Status, Stopped: v.Stopped},
+		Finding: v.Position,
+		Ref:     refOf(v),
+		Vantage: v.Vantage,
+		Status:  v.Status,
+		Stopped: v.Stopped,
 	}
 
 	switch contributors := v.Contributors(); {

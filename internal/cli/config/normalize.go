@@ -140,7 +140,7 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 	// Try to decode the value, unless its type has an UnmarshalText method and so reports its own errors later. A
 	// duration has that method but is tried here anyway, because an error that shows the expected form helps more.
 	decoded := reflect.New(spec.Type)
-	_, decodesItself := decoded.Interface().(encoding.TextUnmarshaler)
+	_, decodesItself := reflect.TypeAssert[encoding.TextUnmarshaler](decoded)
 	if decodesItself && !decodesIntoType[platform.Duration](spec) {
 		return node, nil
 	}

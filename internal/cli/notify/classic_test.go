@@ -18,8 +18,11 @@ const foreignText = "<!channel> @all\r\nBcc: ann@example.com"
 
 func newChange(kind report.ChangeKind, status checks.Status, checkID string) report.Change {
 	return report.Change{
-		Kind:   kind,
-		Result: report.Result{Check: checkID, Status: status, Target: foreignText, Message: foreignText},
+		Kind:    kind,
+		Check:   checkID,
+		Status:  status,
+		Target:  foreignText,
+		Message: foreignText,
 	}
 }
 

@@ -39,7 +39,7 @@ func TestAnOutageIsToldWithItsFix(t *testing.T) {
 		assert.Regexp(t, `^mail.example.com: 1 fixed  since .*\n\nFIXED\n.* Postfix runs again \[services.units\]\n`, result.stdout)
 
 		result = s.daily(healthy.withDiskAt(92))
-		assert.Equal(t, runResult{inbox: inbox{heartbeats: []string{"GET /daily"}}, looks: 1}, result)
+		assert.Equal(t, runResult{heartbeats: []string{"GET /daily"}, looks: 1}, result)
 	})
 }
 
@@ -141,7 +141,7 @@ func TestARunOfSomeChecksSaysNothingAboutTheOthers(t *testing.T) {
 func TestWhatHasGoneAtTheSecondLookIsOnlyRecorded(t *testing.T) {
 	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		result := s.daily(postfixStopped, healthy)
-		assert.Equal(t, runResult{inbox: inbox{heartbeats: []string{"GET /daily"}}, looks: 2, took: time.Minute}, result)
+		assert.Equal(t, runResult{heartbeats: []string{"GET /daily"}, looks: 2, took: time.Minute}, result)
 
 		runs, _, err := history.ReadRuns(s.opts.StateDir, history.NewestRuns)
 		require.NoError(t, err)

@@ -19,6 +19,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -174,7 +175,7 @@ var (
 
 func (s scene) replacing(pattern, replacement string) scene {
 	expression := regexp.MustCompile(pattern)
-	s.edits = append(s.edits[:len(s.edits):len(s.edits)], func(text string) string {
+	s.edits = append(slices.Clip(s.edits), func(text string) string {
 		if !expression.MatchString(text) {
 			panic("the recording " + s.recording + " has no match for " + pattern)
 		}

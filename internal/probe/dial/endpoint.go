@@ -86,10 +86,10 @@ func (e UnexpectedReplyError) Error() string { return "the peer is no " + string
 // if the cause was on our side.
 func ClassifyDialogueError(ctx context.Context, err error) (Outcome, error) {
 	if protocol, ok := errors.AsType[UnexpectedReplyError](err); ok {
-		return Outcome{Contact: peer.Contact{State: peer.WrongProtocol, Words: string(protocol)}}, nil
+		return Outcome{State: peer.WrongProtocol, Words: string(protocol)}, nil
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return Outcome{Contact: peer.Contact{State: peer.WrongProtocol, Words: "TLS server"}}, nil
+		return Outcome{State: peer.WrongProtocol, Words: "TLS server"}, nil
 	}
 
 	contact, probeErr := peer.ClassifyIOError(ctx, err)

@@ -13,7 +13,7 @@ import (
 
 func TestACrashExplainsOnlyUntilItIsOutlived(t *testing.T) {
 	linesAfter := func(restarts int, uptime time.Duration) errorlines.Lines {
-		unit := systemd.UnitDetails{Unit: systemd.Unit{Name: programs.Kafka.UnitFile(), Active: "active"}, Restarts: restarts, For: uptime}
+		unit := systemd.UnitDetails{Name: programs.Kafka.UnitFile(), Active: "active", Restarts: restarts, For: uptime}
 		history := History{ErrorLines: errorlines.Lines{"FATAL: reason"}, LongestUptime: new(time.Minute)}
 		return Node{Units: []systemd.UnitDetails{unit}, Histories: map[string]History{programs.Kafka.Unit: history}}.CrashLines(programs.Kafka)
 	}

@@ -153,7 +153,7 @@ func TestRecoveryOfMariaDB(t *testing.T) {
 }
 
 func TestUnitThatBecameActiveDuringTheProbesWasStarting(t *testing.T) {
-	unit := systemd.UnitDetails{Unit: systemd.Unit{Name: programs.Nginx.UnitFile(), Active: "active"}, For: time.Second}
+	unit := systemd.UnitDetails{Name: programs.Nginx.UnitFile(), Active: "active", For: time.Second}
 
 	for probedFor, want := range map[time.Duration]State{2 * time.Second: Starting, time.Second / 2: Running} {
 		assert.Equal(t, want, Node{Units: []systemd.UnitDetails{unit}, ProbedFor: probedFor}.StatusOf(programs.Nginx).State)
@@ -183,7 +183,7 @@ func TestAHistoryThatWasCutShortIsDropped(t *testing.T) {
 		defer cancel()
 		return carbonio.NewestFirst(failedStarts(time.Minute, 0, "Control", "")), ctx.Err()
 	}
-	unit := systemd.UnitDetails{Unit: systemd.Unit{Name: programs.Mailbox.UnitFile()}, Restarts: 11}
+	unit := systemd.UnitDetails{Name: programs.Mailbox.UnitFile(), Restarts: 11}
 
 	history, hasFailed := ReadHistory(ctx, checks.Host{Run: answerOnce, Files: checkstest.FakeFiles(nil)}, unit)
 	assert.Zero(t, history)

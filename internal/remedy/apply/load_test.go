@@ -18,7 +18,7 @@ import (
 
 var systems = map[string]checks.OS{"zmcontrol": {ID: "ubuntu", Version: "22.04"}, "systemd": {ID: "ubuntu", Version: "24.04"}}
 
-func nodeWith(system checks.OS) Node { return Node{Vantage: checks.Vantage{OS: system}} }
+func nodeWith(system checks.OS) Node { return Node{OS: system} }
 
 // The golden files were read against configd.cf and the scripts of carbonio-core-utils, at 3929a9d3.
 func TestStepsOfEachSetting(t *testing.T) {

@@ -121,7 +121,9 @@ func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *t
 	attempt.recipient = strings.ToLower(attempt.recipient)
 	added := &tracedAttempt{
 		deliveryAttempt: attempt,
-		moment:          moment{position: t.attempts, at: line.at, reloads: t.reloads},
+		position:        t.attempts,
+		at:              line.at,
+		reloads:         t.reloads,
 		service:         line.service,
 		queueID:         line.queueID,
 		message:         message,
