@@ -89,6 +89,13 @@ func (c clusterState) judgeController() checks.Finding {
 		finding := controllerCheck.Unknown(c, clusterTarget,
 			"%s reported %s as the Kafka controller, but %s could not be queried",
 			c.formatBrokerCount(len(reports)), controllers[0], english.List(cluster.NodeNames(unchecked)))
+
+		// A broker passes its own check if it falls silent only after its metadata.
+		for _, broker := range unchecked {
+			if broker.QuorumError != nil && broker.QuorumError.Code == checks.CodeTimeout {
+				finding = finding.CausedBy(checks.PingRef(broker.Node()))
+			}
+		}
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	}
 	return controllerCheck.Pass(c, clusterTarget,
