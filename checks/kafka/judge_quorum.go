@@ -235,7 +235,8 @@ func (c clusterState) judgeVoters() checks.Finding {
 
 		running := brokersOnNodes(c.responding, laggingNodes)
 		if len(running) == 1 {
-			finding = c.markCutOffFromController(finding, running[0].Node())
+			node := running[0].Node()
+			finding = c.markCutOffFromController(finding, node).CausedBy(fault.Starved.On(node).Ref())
 		}
 
 		// The other brokers may still list one as alive that has just stopped responding.
