@@ -440,7 +440,6 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 	finding := report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
 		Got("packet loss above %d bytes, with no ICMP error", arrivedBytes).
 		Want("packets of %d bytes to arrive", p.Target.Ask.largestSize()).
-		WithRemedy(lowerMTU).
-		CausedBy(fault.BadLink.On(p.from.Node).Ref()) // A node that loses packets of any size may lose just the large ones by chance.
+		WithRemedy(lowerMTU)
 	return markBadLink(finding, p.name)
 }

@@ -23,6 +23,9 @@ const (
 
 	// maxMTUReductions limits how often the search lowers its estimate because of a router's reply.
 	maxMTUReductions = 8
+	// blackHoleProbes is how often a large packet that has vanished is sent again. On a link that loses 30 % in each
+	// direction, all of them are lost in one of 800 searches. A black hole returns no ICMP error, so they cost none.
+	blackHoleProbes = 10
 	// mtuProbeTTL is the TTL of the MTU probes, which is large enough for them to reach the target.
 	mtuProbeTTL = 64
 )
@@ -70,7 +73,8 @@ func (s *mtuSearch) run(limit int) (checks.MTU, error) {
 	estimate := checks.MTU{Bytes: limit}
 
 	for range maxMTUReductions {
-		burst, err := s.sendBurst(estimate.Bytes, min(universallySafePacketBytes, estimate.Bytes))
+		sizes := []int{estimate.Bytes, min(universallySafePacketBytes, estimate.Bytes)}
+		burst, err := s.sendBurst(slices.Compact(sizes)...)
 		switch {
 		case err != nil:
 			return checks.MTU{}, err
@@ -95,7 +99,7 @@ func (s *mtuSearch) run(limit int) (checks.MTU, error) {
 // large packet vanished without an ICMP message. That loss may have been chance, so the large packet is sent again.
 // Packets of common smaller sizes are sent too, to find the largest size that arrives.
 func (s *mtuSearch) confirmBlackHole(estimate checks.MTU, largestArrived int) (checks.MTU, error) {
-	sizes := []int{estimate.Bytes}
+	sizes := slices.Repeat([]int{estimate.Bytes}, blackHoleProbes)
 	for _, size := range commonMTUs {
 		if size < estimate.Bytes && size > largestArrived {
 			sizes = append(sizes, size)
@@ -123,7 +127,7 @@ func (s *mtuSearch) sendBurst(sizes ...int) (mtuBurstResult, error) {
 	start := time.Now()
 	waitUntil := start.Add(time.Until(s.socket.deadline()) / 2)
 
-	for _, size := range slices.Compact(sizes) {
+	for _, size := range sizes {
 		s.sizeByPort[s.nextPort] = size
 		if err := s.socket.send(s.nextPort, mtuProbeTTL, size); err != nil {
 			return burst, err

@@ -112,6 +112,7 @@ func TestMTU(t *testing.T) {
 		"black hole":            {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1400, BlackHole: true}, 1500, checks.MTU{Bytes: 1400, BlackHole: true}, nil},
 		"black hole, VXLAN":     {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1450, BlackHole: true}, 1500, checks.MTU{Bytes: 1450, BlackHole: true}, nil},
 		"tight black hole":      {netsim.Network{Hops: 3, MTUHop: 2, MTU: 1300, BlackHole: true}, 1500, checks.MTU{Bytes: 1280, BlackHole: true}, nil},
+		"nine of ten are lost":  {netsim.Network{Hops: 3, Limited: 1450, Spared: 10}, 1500, checks.MTU{Bytes: 1500}, nil},
 		"own interface":         {netsim.Network{Hops: 2}, 9000, checks.MTU{Bytes: 1500}, nil},
 		"a lie of the router":   {netsim.Network{Hops: 3, MTUHop: 2, MTU: 20}, 1500, checks.MTU{}, path.ErrNoReply},
 		"host mute":             {netsim.Network{Hops: 3, NoUDP: true}, 1500, checks.MTU{}, path.ErrNoReply},
