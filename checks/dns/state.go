@@ -7,6 +7,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
@@ -281,6 +283,9 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 	finding = v.withNoUpstreamCause(finding).CausedBy(checks.ExternalNamesRef(v.Vantage))
 	for _, resolver := range v.Members {
 		finding = finding.CausedBy(resolversCheck.Ref(resolver.Target.Name))
+		if answer, _ := resolver.answerTo(q.normalized()); answer.Contact.State == peer.NoResponse {
+			finding = finding.CausedBy(fault.BadLink.On(v.Vantage).Ref())
+		}
 		if !resolver.probeCompleted() {
 			finding.Message = checks.Textf("%s could not be looked up because %s", subject, errortext.Clause(resolver.ProbeError().String()))
 		}
