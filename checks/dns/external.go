@@ -94,20 +94,18 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	basis := checks.Combine(v.externalNames...)
 	servers := strings.Join(cluster.NodeNames(v.effectiveResolvers()), ", ")
 	first, _ := v.externalNames[0].Data()
-	describe := func(report findingConstructor, target, consequence string) checks.Finding {
-		return report(basis, target, "%s cannot resolve external names through %s%s", v.Vantage, servers, consequence).
+
+	// The message claims nothing about mail, because the mail log may show that it still leaves.
+	describe := func(report findingConstructor, target string) checks.Finding {
+		return report(basis, target, "%s cannot resolve external names through %s", v.Vantage, servers).
 			Got("%s", evidence).
 			Want("an address").
 			WithRemedy(v.externalNamesRemedy(scope, servers))
 	}
 
 	isMTA := scope.Vantage(v.Vantage).Phase == checks.Health && scope.Node(v.Vantage).Has(platform.ComponentMTA)
-	consequence := ""
-	if isMTA && !first.HasRelay {
-		consequence = ", so no mail can be sent to other domains"
-	}
 
-	group := describe(resolversCheck.Fail, checks.ExternalNamesRef(v.Vantage).Target(), consequence).
+	group := describe(resolversCheck.Fail, checks.ExternalNamesRef(v.Vantage).Target()).
 		WithAliases(checks.ResolversRef(v.Vantage)).
 		CausedBy(checks.DefaultRouteRef(v.Vantage)).
 		AsGroup()
@@ -117,11 +115,11 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	switch {
 	case responds.Status != checks.Pass:
 		responds = responds.CausedBy(checks.ExternalNamesRef(v.Vantage))
-	case consequence != "" && !xslices.All(first.Failures, isDeliberateDenial):
+	case isMTA && !first.HasRelay && !xslices.All(first.Failures, isDeliberateDenial):
 		// A message that has left before the fault says nothing about the next one.
 		doubt := userservice.OutgoingMail.MayBeAffectedBy("DNS does not resolve external names").Through(platform.ComponentMTA, v.Vantage)
 		// This warning is shown only if the group is dropped, as in a run without network.outbound.
-		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group).Shows(doubt)
+		responds = describe(resolversCheck.Warn, v.Vantage).InGroup(group).Shows(doubt)
 	default:
 		responds.Message = checks.Textf("%s, but external names do not resolve", responds.Message)
 		if !scope.IsSelected(checks.NetworkOutboundID) {

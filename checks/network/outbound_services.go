@@ -251,7 +251,7 @@ func (o Outbound) markUnreachable(finding checks.Finding) checks.Finding {
 
 	switch noun, isBuiltIn := serverNounsByPurpose[purpose]; {
 	case o.isBuiltInSMTP():
-		return headline.Mark(finding, "cannot send out on port 25", "outgoing port 25 works again")
+		return headline.Mark(finding, "cannot reach an outside mail server", "outgoing port 25 works again")
 	case isBuiltIn:
 		return headline.Mark(finding, "cannot reach "+noun, noun+" responds again")
 	}
