@@ -30,6 +30,7 @@ func judgeSaslauthd(scope checks.Scope, observations checks.Observations) []chec
 			finding = clientsCheck.UnknownFromProbe(result, target)
 		case data.State == peer.Open:
 			finding = clientsCheck.Pass(result, target, "%s is responding", target)
+			finding.Marks.SetUsedUnit(programs.Saslauthd.Unit)
 		case data.Socket == "", isLoginOff[node]:
 			finding = clientsCheck.Skip(result, target, "Postfix is not configured for logins through saslauthd")
 		case slices.Contains(starting[node], programs.Saslauthd.Unit):

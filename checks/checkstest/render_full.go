@@ -102,6 +102,7 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	p.addAttempts("failed", marks.Failures())
 	p.addAttempts("succeeded", marks.Successes())
 	p.add("shown under", marks.Subject())
+	p.add("has used", marks.UsedUnit())
 	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
 	}

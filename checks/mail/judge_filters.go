@@ -87,7 +87,11 @@ func judgeFilter(basis checks.Basis, scope checks.Scope, node string, filter mai
 	case filter.ProbeErr != checks.ProbeError{}:
 		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
 	case filter.State == peer.Open:
-		return filtersCheck.Pass(basis, target, "%s is responding on %s", filter.name(), filter.Address)
+		finding := filtersCheck.Pass(basis, target, "%s is responding on %s", filter.name(), filter.Address)
+		if isLoopbackEndpoint(filter.Address) {
+			finding.Marks.SetUsedUnit(daemon.Unit)
+		}
+		return finding
 	case filter.Starting:
 		return filtersCheck.Unknown(basis, target, "%s is still starting", filter.name())
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:

@@ -157,6 +157,7 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 		finding = unixSocketsCheck.Skip(result, target, "%s has no Unix socket configured", server.Name)
 	case data.State == peer.Open:
 		finding = unixSocketsCheck.Pass(result, target, "%s is responding on %s", server.Name, data.Path)
+		finding.Marks.SetUsedUnit(server.Unit)
 	case data.PortAlsoDown:
 		finding = unixSocketsCheck.Skip(result, target,
 			"%s does not respond on its TCP port either; see the check mail.antivirus", server.Name)

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -154,6 +155,9 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	if isOwnJournal {
 		outdated.Marks.AddSuccesses(mark.Attempts{signature.stops: result.At})
 		finding.Marks.SetRevision(mark.Revision{IfWorking: signature.stops, Finding: outdated})
+	}
+	if signature.failsWebmail {
+		finding = finding.Shows(userservice.Webmail.NotSeen("%s; try one in a browser", signature.event).Through(platform.ComponentProxy, node))
 	}
 	if signature.hasForeignData {
 		finding = finding.WithRemedy(foreignDataRemedy(match.DataDir))

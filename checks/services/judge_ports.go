@@ -124,7 +124,9 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	contact := reply.Contact
 	protocol := result.Target.Ask
 	if contact.State == peer.Open {
-		return portsCheck.Pass(result, target, "%s (%s) responds", target, protocol.Name)
+		finding := portsCheck.Pass(result, target, "%s (%s) responds", target, protocol.Name)
+		finding.Marks.SetUsedUnit(protocol.Unit)
+		return finding
 	}
 
 	causes := portFailureCauses(scope, result.Vantage, protocol)

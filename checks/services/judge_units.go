@@ -98,15 +98,23 @@ func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Findi
 	return withRecoveryHeadline(finding, service.Unit)
 }
 
-// mayHaveRejoined reports whether a service is a running member of a cluster, and counts as down only for its restarts. In a
-// unit's first seconds, or if its port is taken, the member that responds may be a process that somebody has started by hand.
-func (n *nodeServices) mayHaveRejoined(service serviceStatus) bool {
+// mayWorkAgain reports whether a service runs, and counts as down only for its restarts. In a unit's first seconds, or if its
+// port is taken, the program that responds may be a process that somebody has started by hand.
+func (n *nodeServices) mayWorkAgain(service serviceStatus) bool {
 	data, _ := n.units.Data()
 	unit, _ := data.findUnit(service.unitFile)
 
-	isMember := slices.Contains([]*programs.Program{programs.LDAP, programs.Consul, programs.Kafka, programs.ZooKeeper}, service.Program)
 	isUp := unit.Active == "active" && unit.For > runstate.Margin
-	return isMember && isUp && service.problem == problemRestartLoop && len(n.heldPorts(service)) == 0
+	return isUp && service.problem == problemRestartLoop && len(n.heldPorts(service)) == 0
+}
+
+// reviseIfWorking returns what replaces the failure of such a service if another check finds the program at work. The failure stays
+// if the journal shows runs about as long as this one, unless the restart in its fix could harm a cluster.
+func (n *nodeServices) reviseIfWorking(failure checks.Finding, service serviceStatus) mark.Revision {
+	if n.failures[service.Unit].LongestUptime != nil && !programs.IsClusterMember(service.Unit) {
+		return mark.Revision{IfWorking: service.Unit, Finding: failure}
+	}
+	return mark.Revision{IfWorking: service.Unit, Finding: n.judgeRecoveredService(service)}
 }
 
 // markCrashes gives a finding on the node the errors of the running services that have just crashed. Only other checks
@@ -264,12 +272,6 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if n.needsStart(service) {
 		finding.Marks.Add(mark.NeedsStart)
 	}
-	if n.mayHaveRejoined(service) {
-		finding.Marks.SetRevision(mark.Revision{IfWorking: service.Unit, Finding: n.judgeRecoveredService(service)})
-	}
-	if service.Impact != "" {
-		finding = finding.WithEvidence("stops", "%s", service.Impact)
-	}
 
 	if service.mayHaveCrashed() {
 		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.Unit, n.Node)...)
@@ -279,7 +281,16 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if service.isFromZmcontrol() {
 		finding = n.withZmcontrolGroup(finding, service.Program)
 	}
-	return n.addCauses(finding, service)
+	finding = n.addCauses(finding, service)
+
+	// What follows from a stop comes last, so that the revision lacks it.
+	if n.mayWorkAgain(service) {
+		finding.Marks.SetRevision(n.reviseIfWorking(finding, service))
+	}
+	if service.Impact != "" {
+		finding = finding.WithEvidence("stops", "%s", service.Impact)
+	}
+	return finding
 }
 
 // addCauses returns the finding on a service that is down, with the problems that would explain it.

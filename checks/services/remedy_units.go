@@ -174,7 +174,7 @@ func (s serviceStatus) templateRemedy() checks.Remedy {
 // restartRemedy returns the step that follows the correction of a unit that has failed under systemd.
 func (n *nodeServices) restartRemedy(service serviceStatus) checks.Remedy {
 	advice := checks.Fixf("Then restart the service.")
-	if n.mayHaveRejoined(service) {
+	if n.mayWorkAgain(service) {
 		advice = checks.Fixf("Then restart the service, unless it already works again.")
 	}
 	return advice.RunHere("%s", programs.RecoverUnitCommand(service.Unit))

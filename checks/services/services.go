@@ -200,7 +200,8 @@ var unitsCheck = &checks.Check{
 		"A unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
 			"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
 		limits.Sentence("A service that kept restarting has recovered once it has stayed up clearly longer than between its "+
-			"failures, or works in its cluster again. Without the journal, it keeps failing for %s.",
+			"failures, or works in its cluster again. Without the journal, it has recovered if it serves a test of this run, and "+
+			"otherwise keeps failing for %s.",
 			runstate.SteadyUptime),
 		"MariaDB counts as starting for as long as it recovers from a crash.",
 		limits.Sentence("A unit that is retried while a service that it needs is starting counts as starting too, for at most %s "+

@@ -35,8 +35,10 @@ type logSignature struct {
 	obstacle string
 	// makesHangUp is the unit that closes connections because of this fault, if there is one.
 	makesHangUp string
-	remedy      checks.Remedy
-	source      platform.Source
+	// failsWebmail is set if each such line is a request of a user that has failed.
+	failsWebmail bool
+	remedy       checks.Remedy
+	source       platform.Source
 	// closedDir is the directory that the user zextras must own again, if that is the fault.
 	closedDir string
 	// blockedPort is the port that a firewall blocks, if that is the fault.
@@ -273,11 +275,12 @@ var logSignatures = []logSignature{
 		pattern: proxyTempDir,
 		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
 			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
-		meaning:   "nginx could not write the temporary file of an upload or a large download",
-		event:     "uploads fail in nginx",
-		remedy:    checks.Fixf("Give nginx's temporary directories back to the user zextras."),
-		closedDir: proxyTempDir,
-		source:    platform.SourceReleaseNotes.WithDetail("IN-668"),
+		meaning:      "nginx could not write the temporary file of an upload or a large download",
+		event:        "uploads fail in nginx",
+		remedy:       checks.Fixf("Give nginx's temporary directories back to the user zextras."),
+		closedDir:    proxyTempDir,
+		failsWebmail: true,
+		source:       platform.SourceReleaseNotes.WithDetail("IN-668"),
 	},
 	{
 		log:     logSource{File: pendingSetupsLogDir},

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/internal/model/programs"
 )
 
-// This file joins what several modules have found about the members of a cluster.
+// This file joins what several modules have found about the members of a cluster, and about other programs that have crashed.
 //
 // Suppose that systemd has restarted Kafka seven times, most recently half a minute ago. If the broker is in its cluster,
 // the cause has been corrected, and a restart would only do harm. If it is not, the error that ended its last run explains
@@ -24,6 +24,9 @@ func (d *diagnosis) reviseMembers() {
 	for finding := range judged.Findings(d.Outputs) {
 		if unit := programs.UnitOfMemberCheck(finding.Check.ID); unit != "" && finding.Target == finding.Vantage {
 			works[sighting{unit, finding.Vantage}] = finding.Status == checks.Pass || finding.Status == checks.Warn
+		}
+		if unit := finding.Marks.UsedUnit(); unit != "" && !programs.IsClusterMember(unit) {
+			works[sighting{unit, finding.Vantage}] = true
 		}
 		if finding.Stopped {
 			hasStopped[sighting{finding.Check.ID, finding.Vantage}] = true

@@ -194,7 +194,7 @@ func TestReasonSaysOnlyWhatWasSeen(t *testing.T) {
 		},
 		"a stopped unit whose program was started by hand": {
 			impacttest.New().Stop("carbonio-postfix", "edge1").Add(finding(checks.Pass, checks.LocalPortRef("edge1", 25), "edge1")),
-			"the unit of Postfix is down, although its port responds",
+			"Postfix responds, but its unit has a problem",
 		},
 		"a port that responds with a refusal": {impacttest.New().Add(refusingPort), "Postfix does not serve clients on port 25"},
 		"a moved port that may be disabled": {

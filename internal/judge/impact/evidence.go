@@ -37,6 +37,8 @@ type evidence struct {
 	hasUsedLDAP bool
 	// failsRequests holds the nodes with [fault.FailsRequests].
 	failsRequests map[string]bool
+	// wasUsed holds the units whose programs have served a test.
+	wasUsed map[checks.FindingRef]bool
 	// worksThrough holds where a service was seen to work.
 	worksThrough map[serviceOnNode]bool
 	// isHealthyInConsul holds the instances of services whose health checks pass.
@@ -65,6 +67,7 @@ func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *ev
 		isProbing:         map[string]bool{},
 		hasCheckedItself:  map[string]bool{},
 		failsRequests:     map[string]bool{},
+		wasUsed:           map[checks.FindingRef]bool{},
 		worksThrough:      map[serviceOnNode]bool{},
 		isHealthyInConsul: map[mark.Instance]bool{},
 		entrances:         map[userservice.Service][]mark.Entrance{},
@@ -120,6 +123,9 @@ func (e *evidence) addEffects(finding *checks.Finding) {
 func (e *evidence) addMarks(finding *checks.Finding) {
 	for _, trait := range finding.Marks.Traits() {
 		e.traits[traitOnNode{trait, checks.ParseTargetName(finding.Target).Node}] = true
+	}
+	if unit := finding.Marks.UsedUnit(); unit != "" {
+		e.wasUsed[checks.UnitRef(unit, finding.Vantage)] = true
 	}
 	for _, shown := range finding.Marks.Faults() {
 		if fault.Kind(shown.Kind) == fault.FailsRequests {

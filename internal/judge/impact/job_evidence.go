@@ -70,7 +70,7 @@ func (j jobOnNode) addOwnFindings() {
 	e := j.model.evidence
 	ports := j.ports
 	responds := slices.ContainsFunc(ports, func(port int) bool { return e.passed[checks.LocalPortRef(j.node, port)] })
-	if e.worksThrough[serviceOnNode{j.provenBy, j.node}] {
+	if e.worksThrough[serviceOnNode{j.provenBy, j.node}] || len(ports) == 0 && e.wasUsed[j.Ref(j.node)] {
 		responds = true
 		ports = nil
 	}
@@ -81,7 +81,7 @@ func (j jobOnNode) addOwnFindings() {
 			j.doubt(unit, j.name+" is starting or stopping")
 		case responds && !unit.Marks.Has(mark.HasLostItsPort):
 			// The program may be between two crashes, or have been started by hand.
-			j.doubt(unit, "the unit of "+j.name+" is down, although its port responds")
+			j.doubt(unit, j.name+" responds, but its unit has a problem")
 		case len(j.ports) == 0:
 			j.prove(unit, failing, j.name+" is down")
 		default:

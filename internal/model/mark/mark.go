@@ -146,7 +146,8 @@ type Obstacle struct {
 // A Revision is the finding that replaces a problem if another module finds what the problem's own judge cannot see. It has
 // one of the two conditions.
 type Revision struct {
-	// IfWorking is a unit that must work in its cluster. The problem rests only on its past, such as a count of restarts.
+	// IfWorking is a unit that must work in its cluster, or else have served a test. The problem rests only on its past, such as
+	// a count of restarts.
 	IfWorking string
 	// IfStopped is the ID of a check with which the same node must have found a cluster stopped.
 	IfStopped string

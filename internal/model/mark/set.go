@@ -34,6 +34,7 @@ type content struct {
 	caveat          string
 	certificate     string
 	inventory       string
+	usedUnit        string
 	closedPorts     []int
 	lostSpares      []Spare
 	formerNames     []Name
@@ -153,6 +154,16 @@ func (s Set) Reserve() *Reserve { return s.read().reserve }
 
 // SetReserve sets the free space that the finding warns about.
 func (s *Set) SetReserve(reserve Reserve) { s.detach().reserve = &reserve }
+
+// UsedUnit returns the unit whose program has just served the test of a pass, on the probing node, or "".
+func (s Set) UsedUnit() string { return s.read().usedUnit }
+
+// SetUsedUnit records that unit. It records nothing for a program without one.
+func (s *Set) SetUsedUnit(unit string) {
+	if unit != "" {
+		s.detach().usedUnit = unit
+	}
+}
 
 // Revision returns nil unless the findings of other modules may replace this one.
 func (s Set) Revision() *Revision { return s.read().revision }

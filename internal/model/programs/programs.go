@@ -5,6 +5,7 @@
 package programs
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -184,6 +185,11 @@ var unitsByMemberCheck = map[string]string{
 
 // UnitOfMemberCheck returns the unit of the cluster members that a check queries, or "" for any other check.
 func UnitOfMemberCheck(checkID string) string { return unitsByMemberCheck[checkID] }
+
+// IsClusterMember reports whether a unit is that of a cluster's member, which may respond although it has not joined.
+func IsClusterMember(unit string) bool {
+	return slices.Contains(slices.Collect(maps.Values(unitsByMemberCheck)), unit)
+}
 
 // UnitsWithData returns the units that cannot work without a store's files.
 func UnitsWithData(store checks.DataStore) []string {
