@@ -243,8 +243,12 @@ var clientsCheck = &checks.Check{
 		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never "+
 			"count. A suspended address is reported for %s after the mailbox last turned it away.",
 			streak.MinClosedAccounts, suspensionTime),
-		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of test accounts do " +
-			"not count either.",
+		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. Server errors count, and so do " +
+			"400 for the login page and 403 for a script if the browser has had a session. The logins of test accounts do not count.",
+		limits.Sentence("Webmail is \"not seen\" if, in the last hour, three such browsers got no further than a 400. It is "+
+			"also \"not seen\" if a fifth of the last %s requests have failed for three clients, unless they failed in a row "+
+			"and a success has followed.",
+			streak.ShareWindow),
 		limits.Sentence("Failures count for %s. With their rotated files, the check reads the last %s of nginx.log, "+
 			"nginx.access.log and audit.log, or %s if refusals need earlier lines. It reads the mail log as mail.traffic does.",
 			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maxDeepLoginLogBytes)),

@@ -89,7 +89,7 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 			if isOver {
 				successes[record.Key()] = result.At
 			}
-			if (record.Failed.Attempts == 0 || isOver) && !record.HasUnexplained {
+			if (record.Failed.Attempts == 0 || isOver) && !record.HasUnexplained && !record.FailsForSeveral {
 				continue
 			}
 
@@ -220,7 +220,11 @@ func (j loginsJudge) wasMailboxRestarting(failed streak.Streak) bool {
 // describeFewFailures returns why a success does not show that a service works, or "" if no such failures have followed.
 func (j loginsJudge) describeFewFailures(service userservice.Service) string {
 	for _, s := range j.streaks {
-		if s.Service() == service && s.state == userservice.NotSeen {
+		switch {
+		case s.Service() != service, s.state != userservice.NotSeen:
+		case s.FailsForSeveral:
+			return "recent " + s.Noun() + "s of several users failed; try it in a browser"
+		default:
 			return "the last " + s.Noun() + " failed; log in, and run the check again"
 		}
 	}
@@ -493,8 +497,14 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case s.Protocol == logins.Submission:
 		return saslauthdRemedy(j.scope, s.node)
 
+	case s.Protocol == logins.WebScript && strings.HasPrefix(reason, "HTTP 400"):
+		// The source is nginx.conf.web.https.default.template in carbonio-proxy.
+		return checks.Fixf("Make nginx serve the name that the users type. While zimbraReverseProxyStrictServerNameEnabled is TRUE, "+
+			"it returns this status for any name but the server's own, and a domain's zimbraVirtualHostname. This shows the requests.").
+			InspectHere(`grep -F '" 400 ' %s | tail -n 5`, accessLogPath).
+			Then(apply.On(j.scope, s.node).Edit(apply.StrictServerName))
 	case s.Protocol == logins.WebScript:
-		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").
+		return checks.Fixf("Make webmail's pages and scripts readable for the user zextras, or remove the rule of nginx that denies them.").
 			InspectHere("grep 'GET /static/' %s | tail -n 5", programs.NginxLog)
 	case strings.Contains(reason, "lookup handler"):
 		return lookupHandler{}.remedy(apply.On(j.scope, s.node))

@@ -155,23 +155,44 @@ func classifyScript(logged loggedRequest) logins.Attempt {
 	return request
 }
 
-// parseRequestLine returns the request of a user for a script, or to the mailbox, in a line of nginx's access log.
-// Pages load without a mailbox, so their requests show nothing. Of the services below /services/, webmail needs only the
-// catalog, which a probe requests.
+// classifyPage returns the attempt to reach the login page. nginx returns the status 400 for a name that it does not serve.
+// A page that loads shows nothing about its scripts.
+func classifyPage(logged loggedRequest) logins.Attempt {
+	request := logins.Attempt{Protocol: logins.WebScript, Client: logged.client(), AnonymousPath: webpage.Login, NeedsKnownClient: true}
+	switch status := logged.status; {
+	case logged.path != webpage.Start && (status == http.StatusOK || status == http.StatusNotModified):
+		request.Result = logins.Succeeded
+	case status == http.StatusBadRequest:
+		request.Result = logins.Denied
+		request.Reason = logged.describeStatus()
+	case status >= http.StatusInternalServerError:
+		request.Result = logins.Unexplained
+		request.Reason = logged.describeStatus()
+	}
+	return request
+}
+
+// parseRequestLine returns the request of a user for a page or a script, or to the mailbox, in a line of nginx's access log.
+// Of the services below /services/, webmail needs only the catalog, which a probe requests.
 func parseRequestLine(text string) logins.Attempt {
 	logged := splitRequestLine(text)
 	path, status, agent := logged.path, logged.status, logged.agent
-	if scriptPattern.MatchString(path) {
+	switch {
+	case strings.HasPrefix(agent, webpage.UserAgent):
+		return logins.Attempt{}
+	case scriptPattern.MatchString(path):
 		return classifyScript(logged)
+	case path == webpage.Start, path == webpage.Login, path == webpage.Client:
+		return classifyPage(logged)
 	}
 
 	servlet, _, _ := strings.Cut(strings.TrimPrefix(path, "/service/"), "/")
-	if servlet != "soap" && servlet != "home" && servlet != "health" {
+	if servlet != "soap" && servlet != "home" && servlet != "upload" && servlet != "health" {
 		return logins.Attempt{}
 	}
 
 	isBrowser := strings.HasPrefix(agent, "Mozilla/") && !strings.Contains(agent, "compatible;")
-	if strings.HasPrefix(agent, webpage.UserAgent) || servlet == "health" && !isBrowser {
+	if servlet == "health" && !isBrowser {
 		return logins.Attempt{}
 	}
 

@@ -283,7 +283,34 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		"the scripts are unreadable": {
 			atHome, 12, func(l *testLogs, i int) {
 				l.request(atHome(i), browser, script, 403).request(atHome(i), browser, soapPath, 200)
-			}, "fail works broken", "12 script requests",
+			}, "fail works broken", "12 web page requests",
+		},
+		"the login page is refused": {atHome, 12, requests(browser, webpage.Login, 400), "fail works broken", "12 web page requests failed with \"HTTP 400"},
+		"it is refused to three":    {atHome, 3, requests(browser, webpage.Start, 400), "warn works degraded", "HTTP 400"},
+		"it is refused to two":      {atHome, 12, func(l *testLogs, i int) { l.request(atHome(i%2), browser, webpage.Login, 400) }, allWork, ""},
+		"it is refused to scanners": {atHome, 12, func(l *testLogs, i int) { l.request(elsewhere(i), browser, webpage.Login, 400) }, allWork, ""},
+		"it loads only for others": {
+			atHome, 3, func(l *testLogs, i int) {
+				l.request(atHome(i), browser, webpage.Start, 400).request(atHome(11), browser, webpage.Login, 200)
+			}, "pass works not-seen", "",
+		},
+		"it loads again": {
+			atHome, 24, func(l *testLogs, i int) { l.request(atHome(i%12), browser, webpage.Login, []int{400, 200}[i/12]) }, allWork, "",
+		},
+		"it has an error": {atHome, 12, requests(browser, webpage.Login, 500), "fail works broken", "HTTP 500"},
+		"uploads fail":    {atHome, 12, requests(browser, "/service/upload", 500), "fail works broken", "12 webmail requests"},
+		"ten of fifteen messages fail in two rounds": {
+			atHome, 15, func(l *testLogs, i int) {
+				l.request(atHome(i%5), browser, "/service/soap/SendMsgRequest", []int{500, 500, 500, 500, 500, 200, 200, 200}[i%8])
+			}, "pass works not-seen", "",
+		},
+		"they are those of two clients": {
+			atHome, 15, func(l *testLogs, i int) {
+				l.request(atHome(i%2), browser, "/service/soap/SendMsgRequest", []int{500, 500, 500, 500, 500, 200, 200, 200}[i%8])
+			}, allWork, "",
+		},
+		"an outage has ended": {
+			atHome, 11, func(l *testLogs, i int) { l.request(atHome(i), browser, soapPath, []int{500, 200}[i/10]) }, allWork, "",
 		},
 		"the scripts of the last release are gone": {atHome, 12, requests(browser, script, 404), allWork, ""},
 		"a scanner may not read a script": {
@@ -414,6 +441,16 @@ func listNoise(place func(int) loginUser) []failing {
 		func(l *testLogs, i int) {
 			l.request(place(i), "zgrab/0.x", soapPath, 500).request(elsewhere(i), browser, "/service/soap", 500).
 				request(place(i), webpage.UserAgent, mailboxPath, 502).request(place(i), "Consul Health Check", mailboxPath, 500)
+		},
+		func(l *testLogs, i int) {
+			for _, status := range []int{401, 403, 404, 499} {
+				for _, path := range []string{webpage.Start, webpage.Login, webpage.Client, soapPath, "/service/upload"} {
+					l.request(place(i), browser, path, status)
+				}
+			}
+		},
+		func(l *testLogs, i int) {
+			l.request(elsewhere(i), browser, webpage.Start, 400).request(place(i), webpage.UserAgent, webpage.Login, 400)
 		},
 		func(l *testLogs, _ int) { l.next().audit(loginUser{"zimbra", office}, "zorp") },
 		func(l *testLogs, i int) { l.imap(place(4+i%8), accepted) },

@@ -53,7 +53,7 @@ func FindIntermittent[T any](failures []T, successes int, describe func(T) Failu
 	}
 
 	outOf = min(successes+len(newest), ShareWindow)
-	if len(newest) < minShare || 5*len(newest) < outOf || len(runs) < minRuns || len(people) < several {
+	if !isLarge(len(newest), outOf) || len(runs) < minRuns || len(people) < several {
 		return nil, 0
 	}
 	if runLengths[0] >= LongRun || hasTurnedIntoOutage(xslices.Map(newest, describe)) {
@@ -63,6 +63,23 @@ func FindIntermittent[T any](failures []T, successes int, describe func(T) Failu
 	slices.Reverse(newest)
 	return newest, outOf
 }
+
+// IsLargeShare reports whether several people's failures are a large share of a route's newest attempts, and have come back after a
+// success. That is too little for a warning, because two short outages look the same. The arguments are as for [FindIntermittent].
+func IsLargeShare(failures []Failure, successes int) bool {
+	count, runs, people := 0, map[int]bool{}, set{}
+	for _, failure := range slices.Backward(failures) {
+		if failure.LaterSuccesses+count >= ShareWindow {
+			break
+		}
+		count++
+		runs[failure.LaterSuccesses] = true
+		people[failure.Person] = true
+	}
+	return isLarge(count, min(successes+count, ShareWindow)) && len(runs) > 1 && len(people) >= several
+}
+
+func isLarge(failures, outOf int) bool { return failures >= minShare && 5*failures >= outOf }
 
 // hasTurnedIntoOutage reports whether the run since the last success is long, and the earlier failures do not explain it,
 // because too few of them have its reasons.

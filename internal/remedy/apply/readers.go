@@ -84,6 +84,8 @@ var (
 	RelayHost       = ofPostfix("zimbraMtaRelayHost", "relayhost")
 	RelayPasswords  = ofPostfix("zimbraMtaSmtpSaslPasswordMaps", "") // A static table has the password in its name.
 	Restrictions    = ofPostfix("zimbraMtaRestriction", "smtpd_recipient_restrictions")
+	ClientRules     = ofPostfix("zimbraMtaSmtpdClientRestrictions", "smtpd_client_restrictions")
+	SenderOwners    = ofPostfix("zimbraMtaSmtpdSenderLoginMaps", "smtpd_sender_login_maps")
 	PostscreenLists = ofPostfix("zimbraMtaPostscreenDnsblSites", "postscreen_dnsbl_sites")
 
 	PostfixPorts = Setting{readers: readers{programs.Postfix}, show: shell.Commandf("%s -M '*/inet'", carbonio.PostconfPath)}
@@ -93,6 +95,7 @@ var (
 var (
 	IMAPStartTLS      = ofNginx("zimbraReverseProxyImapStartTlsMode", "starttls")
 	WorkerConnections = ofNginx("zimbraReverseProxyWorkerConnections", "worker_connections")
+	StrictServerName  = ofNginx("zimbraReverseProxyStrictServerNameEnabled", "server_name")
 	LookupHandlers    = ofNginx("", "zm_lookup_handlers")
 	Upstreams         = ofNginx("", "server .*:")
 	NginxFiles        = Setting{readers: readers{programs.Nginx}}
@@ -114,8 +117,8 @@ var (
 var table = []Setting{
 	MyNetworks, MaxMessageSize, BlockedExtension, SpamKillPercent, ipMode, ContentFilter, LoginServers,
 	HeloName, LMTPHostLookup, LMTPTLSLevel, SMTPTLSLevel, ServerTLSLevel, SASLAuth, Milters, RelayHost, RelayPasswords,
-	Restrictions, PostscreenLists, PostfixPorts,
-	IMAPStartTLS, WorkerConnections, LookupHandlers, Upstreams, NginxFiles, LMTPBindPort,
+	Restrictions, ClientRules, SenderOwners, PostscreenLists, PostfixPorts,
+	IMAPStartTLS, WorkerConnections, StrictServerName, LookupHandlers, Upstreams, NginxFiles, LMTPBindPort,
 	AdminPassword, PostfixPassword, AmavisPassword, NginxPassword,
 }
 

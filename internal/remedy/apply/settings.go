@@ -44,7 +44,8 @@ func (n Node) RemoveRestriction() checks.Remedy {
 			fix.AsZextras("carbonio prov gcf zimbraMtaRestriction"),
 			fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaRestriction")).
 		Then(checks.Fixf(`To remove one, run "carbonio prov mcf -zimbraMtaRestriction 'RULE'" as the user zextras. If only the server has it, `+
-			`write "ms $(zmhostname)" in place of "mcf". If neither has it, look in the templates in /opt/zextras/conf/zmconfigd.`),
+			`write "ms $(zmhostname)" in place of "mcf". If neither has it, look in %s, and in the templates in /opt/zextras/conf/zmconfigd.`,
+			ClientRules.name),
 			n.Load(Restrictions))
 }
 

@@ -21,7 +21,7 @@ const (
 	Submission Protocol = "submission"
 	WebLogin   Protocol = "web"
 	WebRequest Protocol = "webmail"
-	WebScript  Protocol = "script"
+	WebScript  Protocol = "script" // the pages count too
 )
 
 // A Source is the log of one component, for one protocol.
@@ -46,8 +46,11 @@ func (s Source) Key() string { return string(s.Protocol) + " at " + string(s.Com
 
 // Noun returns the name of one attempt, such as "IMAP login".
 func (s Source) Noun() string {
-	if s.IsOfLogins() {
+	switch {
+	case s.IsOfLogins():
 		return string(s.Protocol) + " login"
+	case s.Protocol == WebScript:
+		return "web page request"
 	}
 	return string(s.Protocol) + " request"
 }

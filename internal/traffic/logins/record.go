@@ -31,6 +31,8 @@ type Record struct {
 	ArePasswords bool `json:",omitempty"`
 	// HasUnexplained is set if strangers have recently met an unknown error, which does not count.
 	HasUnexplained bool `json:",omitempty"`
+	// FailsForSeveral is set if webmail has failed several users in the last hour, and not in one outage that has ended.
+	FailsForSeveral bool `json:",omitempty"`
 }
 
 // Records returns a record for each source. It holds no account and no address.
@@ -48,7 +50,12 @@ func (t *Tally) summarize(ctx context.Context, host checks.Host, history *histor
 	})
 	earlier := xslices.Filter(failures, func(failure *Attempt) bool { return failure.successesBefore < history.successes })
 	latest := failures[len(earlier):]
-	record.Intermittent = t.findIntermittent(ctx, host, history, failures)
+
+	newestErrors, _ := t.splitErrors(history, xslices.Filter(failures, func(failure *Attempt) bool {
+		return history.successes-failure.successesBefore < streak.ShareWindow
+	}))
+	record.Intermittent = history.findIntermittent(ctx, host, newestErrors)
+	record.FailsForSeveral = !history.IsOfLogins() && t.failsForSeveral(history, newestErrors)
 
 	counted, rest := t.splitErrors(history, latest)
 	record.HasUnexplained = slices.ContainsFunc(rest, func(failure *Attempt) bool { return failure.Result == Unexplained })
@@ -118,11 +125,7 @@ func (t *Tally) splitErrors(h *history, failures []*Attempt) (errors, rest []*At
 func (t *Tally) isStale(failure *Attempt) bool { return t.now.Sub(failure.At) > streak.MaxOutageAge }
 
 // findIntermittent returns the newest errors if they alternate with successes, or the zero value.
-func (t *Tally) findIntermittent(ctx context.Context, host checks.Host, h *history, failures []*Attempt) streak.Streak {
-	errors, _ := t.splitErrors(h, xslices.Filter(failures, func(failure *Attempt) bool {
-		return h.successes-failure.successesBefore < streak.ShareWindow
-	}))
-
+func (h *history) findIntermittent(ctx context.Context, host checks.Host, errors []*Attempt) streak.Streak {
 	newest, outOf := streak.FindIntermittent(errors, h.successes, h.describe)
 	if outOf == 0 {
 		return streak.Streak{}
@@ -130,6 +133,18 @@ func (t *Tally) findIntermittent(ctx context.Context, host checks.Host, h *histo
 	counted := countFailures(ctx, host, xslices.Map(newest, h.describe))
 	counted.OutOf = outOf
 	return counted
+}
+
+// failsForSeveral reports whether the errors are a large share of the requests, or several users have not got past a refused page.
+// Others may succeed meanwhile, because they use another name for the server.
+func (t *Tally) failsForSeveral(h *history, errors []*Attempt) bool {
+	isRecent := func(failure *Attempt) bool { return t.now.Sub(failure.At) <= streak.MaxSuccessAge }
+
+	refused := xslices.Filter(h.failures[failureClass{result: Denied, isOfUser: true}], func(failure *Attempt) bool {
+		served, _ := h.servedBrowsers.Get(failure.Client)
+		return h.Protocol == WebScript && failure.position > served && isRecent(failure)
+	})
+	return countPeople(refused) >= minRefusedAccounts || streak.IsLargeShare(xslices.Map(xslices.Filter(errors, isRecent), h.describe), h.successes)
 }
 
 // NeedsEarlierLines reports whether the successes before start could change the grade of the records.

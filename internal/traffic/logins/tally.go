@@ -17,8 +17,12 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxOpenConnections limits the failed connections whose further lines are recognized.
-const maxOpenConnections = 1000
+const (
+	// maxOpenConnections limits the failed connections whose further lines are recognized.
+	maxOpenConnections = 1000
+	// maxServedBrowsers covers the clients that load a page within an hour on a large platform.
+	maxServedBrowsers = 20_000
+)
 
 // Options holds what a [Tally] needs to know about the run.
 type Options struct {
@@ -63,8 +67,8 @@ type history struct {
 	first, success time.Time
 	// served holds the position of the last success of each person.
 	served map[string]int
-	// servedPaths holds the position of the last success for each [Attempt.AnonymousPath].
-	servedPaths recent.Map[string, int]
+	// servedPaths holds the position of the last success for each [Attempt.AnonymousPath], and servedBrowsers that of each client's last page.
+	servedPaths, servedBrowsers recent.Map[string, int]
 
 	failures     map[failureClass][]*Attempt
 	byConnection recent.Map[[2]string, *Attempt]
@@ -141,6 +145,7 @@ func (t *Tally) historyOf(source Source) *history {
 
 	added := &history{Source: source, served: map[string]int{}, failures: map[failureClass][]*Attempt{}}
 	added.servedPaths.Limit = maxOpenConnections
+	added.servedBrowsers.Limit = maxServedBrowsers
 	added.byConnection.Limit = maxOpenConnections
 	t.histories = append(t.histories, added)
 	return added
@@ -149,6 +154,11 @@ func (t *Tally) historyOf(source Source) *history {
 func (h *history) addSuccess(login Attempt) {
 	if login.AnonymousPath != "" {
 		h.servedPaths.Put(login.AnonymousPath, h.attempts)
+		if h.Protocol == WebScript {
+			// A browser may have the scripts in its cache, so the page must be enough to end an alert.
+			h.success = login.At
+			h.servedBrowsers.Put(login.Client, h.attempts)
+		}
 		return
 	}
 
