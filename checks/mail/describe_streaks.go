@@ -3,6 +3,7 @@ package mail
 // This file says what the failures on each route mean: the sentence, the causes, the effects and the fix.
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -43,14 +44,13 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 
 	hop := failures.failingHop()
 	problem := mailProblem{
-		key:        hop.key(),
-		text:       checks.Textf("%s failed %s", hop.name(), attempts),
-		summary:    hop.summary(),
-		remedy:     hop.remedy(j.scope, j.mta),
-		causes:     hop.causes(j.scope, j.mta),
-		faults:     hop.faults(j.scope),
-		effects:    j.effectsOfStreak(failures),
-		errorLines: failures.ErrorLines.Shown(),
+		key:     hop.key(),
+		text:    checks.Textf("%s failed %s", hop.name(), attempts),
+		summary: hop.summary(),
+		remedy:  hop.remedy(j.scope, j.mta),
+		causes:  hop.causes(j.scope, j.mta),
+		faults:  hop.faults(j.scope),
+		effects: j.effectsOfStreak(failures),
 	}
 	if j.isRefusedBySigningPort(hop) {
 		problem.causes = append(problem.causes, openRelayCheck.Ref(j.mta))
@@ -94,7 +94,7 @@ func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effe
 	case failures.Route == postfixlog.RouteOtherRelay && j.otherRoutesWork(failures):
 		return outgoingMail.degraded("one of the relay hosts accepts no mail")
 	case failures.Route == postfixlog.RouteTransport:
-		return outgoingMail.brokenAt(j.mta, "Postfix starts no delivery")
+		return outgoingMail.brokenAt(j.mta, "a Postfix delivery service fails")
 	case len(failures.Services) > 0:
 		return mailServices(failures.Services).brokenAt(j.mta, failures.failingHop().describeStoppedFilter())
 	}
@@ -121,6 +121,10 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 	}
 
 	switch {
+	case delivery.IsRelayDenial(failures.Typical()):
+		problem.text = checks.Textf("Postfix refused %s because it does not find %s among its domains",
+			clients, cmp.Or(failures.Domain, "the recipients' domains"))
+		problem.remedy = forgottenDomainRemedy(failures.Domain).OnNode(j.mta)
 	case failures.FailedTable != "":
 		problem.text = checks.Textf("Postfix refused %s because it cannot read the table %s", clients, failures.FailedTable)
 	case failures.IsStale(j.now):

@@ -16,6 +16,9 @@ import (
 )
 
 const (
+	// implicitTLSPort is the port on which a server expects TLS before it greets (RFC 8314).
+	implicitTLSPort = 465
+
 	mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' " + programs.MailboxLog + " | tail -n 30"
 )
 
@@ -209,6 +212,8 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		return loopRemedy(onMTA)
 	case h.isOpenDKIM():
 		return openDKIMRemedy(scope.Vantage(mta).OS, outlook)
+	case h.role == roleRelay && hop.Port == implicitTLSPort && h.Step == delivery.StepSession && h.Reply.Code == 0 && h.LacksGreeting(h.reason):
+		return implicitTLSRemedy(onMTA)
 	case h.isAtPublicAddress(scope):
 		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
@@ -235,21 +240,35 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
 			InspectHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", programs.MailLog)
 	case roleRelay:
-		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
-			"If they match, report the error to the operator. %s", outlook)
-		change := changeRelayHostRemedy(onMTA)
-		if delivery.WantsLogin(h.reason) {
-			change = onMTA.Edit(apply.RelayPasswords)
-			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
-				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
-		}
-		return advice.InspectHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")).Then(change)
+		return h.relayRemedy(onMTA, outlook)
 	case rolePostfix, roleMailstoreRoute:
-		parameters := []string{"defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"}
-		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
+		if h.Step != delivery.StepTransport && !delivery.IsTransportFailure(h.reason) && !delivery.LacksTransport(h.reason) {
+			return checks.Fixf("Correct the quoted error. %s", outlook)
+		}
+		parameters := []string{"default_transport", "virtual_transport", "transport_maps", "content_filter"}
+		return checks.Fixf("Fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail", showParameters(parameters...), programs.MailLog).
 			Then(onMTA.Load(apply.PostfixParameters(parameters...)...))
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.Endpoint(), outlook)
+}
+
+// relayRemedy returns the fix for a relay host that has a valid name.
+func (h failingHop) relayRemedy(mta apply.Node, outlook string) checks.Remedy {
+	settings := showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")
+
+	switch {
+	case delivery.WantsLogin(h.reason):
+		return checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
+			"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook).
+			InspectHere("%s", settings).
+			Then(mta.Edit(apply.RelayPasswords))
+	case h.Reply.Code == 0 && h.LacksGreeting(h.reason):
+		return checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) with the values that its operator gave you. "+
+			"If they match, report the error to the operator. %s", outlook).
+			InspectHere("%s", settings).
+			Then(changeRelayHostRemedy(mta))
+	}
+	return checks.Fixf("Correct the quoted error, or report it to the relay host's operator. %s", outlook)
 }

@@ -108,45 +108,45 @@ func (q queueJudge) formatCount(n int, noun string) checks.Amount {
 	return checks.CountOf(n, noun)
 }
 
-// findOutgoingOutage returns a failure if no mail can leave for the Internet.
+// findOutgoingOutage returns a failure if mail waits because the Internet cannot be reached.
 func (q queueJudge) findOutgoingOutage() []mailProblem {
-	waiting := q.formatCount(q.deferredCount(), "deferred message")
+	problem := mailProblem{status: checks.Fail, key: string(postfixlog.RouteInternet)}
+	var reason, evidence string
 
 	switch {
 	case q.isPort25Blocked():
-		return []mailProblem{{
-			status: checks.Fail,
-			text: checks.Textf(
-				"no mail can be sent to the Internet because other mail servers are unreachable on port 25 (%s)", waiting),
-			summary: "mail cannot leave on port 25",
-			remedy:  blockedPort25Remedy(apply.On(q.scope, q.mta)),
-			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
-			key:     string(postfixlog.RouteInternet),
-			effects: q.effectsOfOutgoingOutage("port 25 of other mail servers is unreachable"),
-		}}
+		reason, evidence = "other mail servers are unreachable on port 25", "port 25 of other mail servers is unreachable"
+		problem.summary = "mail cannot leave on port 25"
+		problem.remedy = blockedPort25Remedy(apply.On(q.scope, q.mta))
+		problem.causes = []checks.FindingRef{checks.OutboundSMTPRef()}
 	case q.isResolverBroken():
-		return []mailProblem{{
-			status:  checks.Fail,
-			text:    checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
-			summary: "mail cannot leave because DNS fails",
-			remedy:  brokenResolverRemedy,
-			causes:  brokenResolverCauses(q.mta),
-			key:     string(postfixlog.RouteInternet),
-			effects: q.effectsOfOutgoingOutage("external domain names do not resolve"),
-		}}
+		reason = "external domain names do not resolve"
+		evidence = reason
+		problem.summary = "mail cannot leave because DNS fails"
+		problem.remedy = brokenResolverRemedy
+		problem.causes = brokenResolverCauses(q.mta)
+	default:
+		return nil
 	}
-	return nil
+
+	waiting := q.formatCount(q.deferredCount(), "deferred message")
+	if q.hasSentSinceDeferrals() {
+		problem.text = checks.Textf("some mail to the Internet waits because %s (%s)", reason, waiting)
+		problem.summary = ""
+		problem.effects = outgoingMail.degraded("several providers are unreachable, but another has accepted mail since")
+	} else {
+		problem.text = checks.Textf("no mail can be sent to the Internet because %s (%s)", reason, waiting)
+		problem.effects = outgoingMail.brokenAt(q.mta, evidence)
+	}
+	return []mailProblem{problem}
 }
 
-// effectsOfOutgoingOutage returns that outgoing mail is broken, unless a message has left since the last deferral.
-func (q queueJudge) effectsOfOutgoingOutage(evidence string) []userservice.Effect {
+// hasSentSinceDeferrals reports whether a message has left after the last deferral of mail for the Internet.
+func (q queueJudge) hasSentSinceDeferrals() bool {
 	hasFailedSince := func(group deferralGroup) bool {
 		return q.roleOf(group) == roleOutside && (group.LastDeferral.IsZero() || !q.lastOutgoing.After(group.LastDeferral))
 	}
-	if q.lastOutgoing.IsZero() || slices.ContainsFunc(q.progress.Groups, hasFailedSince) {
-		return outgoingMail.brokenAt(q.mta, evidence)
-	}
-	return outgoingMail.degraded("several providers are unreachable, but another has accepted mail since")
+	return !q.lastOutgoing.IsZero() && !slices.ContainsFunc(q.progress.Groups, hasFailedSince)
 }
 
 // hasOnlyPort25Failures reports whether the MTA has no relay host, and each of the most frequent deferral reasons

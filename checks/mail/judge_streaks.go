@@ -45,9 +45,6 @@ func (j trafficJudge) hasOwnThreshold(failures failureStreak) bool {
 // findStreakProblems returns a problem for each route on which attempts keep failing.
 func (j trafficJudge) findStreakProblems() []mailProblem {
 	states := xslices.Map(j.streaks, j.grade)
-	for _, service := range allMail {
-		j.gradeTogether(service, states)
-	}
 
 	// The failures at single providers are part of those on the Internet, so only the more telling of the two is reported.
 	hidden := postfixlog.RouteProvider
@@ -93,7 +90,7 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 		return userservice.NotSeen
 	case failures.OutOf > 0:
 		return state
-	case j.isHopGone(failures):
+	case j.isHopGone(failures), failures.IsTotalFailure() && !j.hasOwnThreshold(failures):
 		return userservice.Broken
 	case failures.Route == postfixlog.RouteProvider:
 		return j.gradeProvider(failures)
@@ -149,10 +146,7 @@ func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.St
 
 	// Several providers that cannot be reached are an outage. But they may all refuse the same few messages.
 	if failures.Refused.Attempts > 0 && !j.hasOwnThreshold(failures) {
-		switch {
-		case failures.isRefusedByAllProviders():
-			return userservice.Broken
-		case state == userservice.Broken && failures.Providers < failedProvidersSetting.Default:
+		if state == userservice.Broken && failures.Providers < failedProvidersSetting.Default {
 			return userservice.Degraded
 		}
 		return state
@@ -173,32 +167,6 @@ func (j trafficJudge) gradeProvider(failures failureStreak) userservice.State {
 		return userservice.Degraded
 	}
 	return userservice.NotSeen
-}
-
-// gradeTogether adds up the failures of a service since its last success, which may be spread over several routes.
-// If the sum shows more than any of them does, the longest gets its state.
-func (j trafficJudge) gradeTogether(service userservice.Service, states []userservice.State) {
-	var sum streak.Streak
-	longest, worst := -1, userservice.NotSeen
-
-	for i, failures := range j.streaks {
-		isSinceSuccess := failures.OutOf == 0 && !failures.First.Before(j.lastSuccess(service))
-		if failures.Route == postfixlog.RouteInternet || !isSinceSuccess || !j.wouldBreak(failures, service) {
-			continue
-		}
-		sum = sum.Plus(failures.Streak)
-
-		if states[i].IsWorseThan(worst) {
-			worst = states[i]
-		}
-		if longest < 0 || failures.Subjects > j.streaks[longest].Subjects {
-			longest = i
-		}
-	}
-
-	if longest >= 0 && sum.Subjects > j.streaks[longest].Subjects && sum.Grade(j.scope).IsWorseThan(worst) {
-		states[longest] = sum.Grade(j.scope)
-	}
 }
 
 // wouldBreak reports whether a service is broken if the streak goes on.
@@ -222,6 +190,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
+	problem.errorLines = failures.ErrorLines.Shown()
 	problem.isFromLatestAttempts = !j.failsByCounts(failures)
 	if failures.isRefusedByPostfix() && delivery.IsMilterFailure(failures.Typical()) {
 		problem.text = checks.Textf("%s, because %s failed", problem.text, failures.nameMilter())

@@ -13,7 +13,7 @@ import (
 // raiseForCause returns the state that a streak's numbers show, or the next worse one if its cause is known.
 func (j trafficJudge) raiseForCause(state userservice.State, failures failureStreak) userservice.State {
 	switch {
-	case state == userservice.Degraded && failures.OutOf == 0 && (failures.isByOwnSetting() || failures.isOfFailedProgram()):
+	case state == userservice.Degraded && failures.OutOf == 0 && (failures.isBySizeLimit() || failures.isOfFailedProgram()):
 		return userservice.Broken
 	case state == userservice.NotSeen && (j.isFormerMailstore(failures) || failures.losesMailByContentRule()):
 		return userservice.Degraded
@@ -48,33 +48,15 @@ func (s failureStreak) isOfFailedProgram() bool {
 		return delivery.IsMilterFailure(s.Typical())
 	case s.Route == postfixlog.RouteFilter:
 		// An unknown local server may get only some of the mail, as a mailing list manager does.
-		isCarbonios := filterOnPort(s.Hop.Port) != otherFilter || s.Hop.Port == delivery.SigningPort
-		return isCarbonios || s.SinceAnyDelivery >= streak.RepeatedFailures.Default
+		return filterOnPort(s.Hop.Port) != otherFilter || s.Hop.Port == delivery.SigningPort
 	}
-	return delivery.IsTransportFailure(s.Typical())
+	return s.Route == postfixlog.RouteTransport || delivery.IsTransportFailure(s.Typical())
 }
 
-// isRefusedByAllProviders reports whether several providers have refused too many messages in a row for chance, or for a rule
-// about one sender. Fewer are enough if they are lost, and the replies object to this MTA's address or name.
-func (s failureStreak) isRefusedByAllProviders() bool {
-	needed := streak.LongRun
-	if s.IsBounce && delivery.BlamesServer(s.Typical()) {
-		needed = postfixlog.MinBlockedMessages
-	}
-
-	senders := max(s.Senders, s.Losers, s.Known)
-	return s.Providers >= failedProvidersSetting.Default && senders >= postfixlog.MinUserWitnesses && s.Refused.Subjects >= needed
-}
-
-// isByOwnSetting reports whether Postfix has named a setting of its own that stops every message on the route. The cause is
-// then known, so a few failures are enough.
-func (s failureStreak) isByOwnSetting() bool {
-	if s.isRefusedByPostfix() {
-		// The probe counts big messages only if the limit is too low for ordinary mail.
-		_, lacksIndex := indexFileOf(s.FailedTable)
-		return lacksIndex || delivery.IsTooBig(s.Typical())
-	}
-	return requiresTLS(s.Typical()) && (s.Route == postfixlog.RouteFilter || s.Route == postfixlog.RouteMailstore)
+// isBySizeLimit reports whether message_size_limit stops the mail. The probe counts big messages only if the limit is too low for
+// ordinary ones.
+func (s failureStreak) isBySizeLimit() bool {
+	return s.isRefusedByPostfix() && delivery.IsTooBig(s.Typical())
 }
 
 // isRefusedByPostfix reports whether the mail has never entered the queue.

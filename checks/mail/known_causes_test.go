@@ -14,6 +14,7 @@ import (
 
 func TestAKnownCauseNeedsFewerFailures(t *testing.T) {
 	const (
+		paused   = "deferred (deferred transport)"
 		needsTLS = "deferred (TLS is required, but was not offered by host mta1.example.com[10.0.0.11])"
 		oldStore = "deferred (connect to old.example.com[10.0.0.9]:7025: Connection refused)"
 	)
@@ -21,16 +22,17 @@ func TestAKnownCauseNeedsFewerFailures(t *testing.T) {
 		return mailServer{log: normalMorning() + incoming(time.Minute, relay, result).times(count)}
 	}
 
-	withOwnThreshold := failing(3, ownStore, needsTLS)
+	withOwnThreshold := failing(3, "none", paused)
 	withOwnThreshold.settings = func(settings checks.Settings) { streak.FailedAttempts.Set(settings, 20) }
 	backAgain := failing(1, "none", oldStore)
 	backAgain.responding = []string{"10.0.0.9:7025"}
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"Postfix demands TLS":     {failing(3, ownStore, needsTLS), "fail broken works", []string{"zimbraMtaLmtpTlsSecurityLevel may"}},
-		"for only two messages":   {failing(2, ownStore, needsTLS), "ok not-seen works", nil},
+		"delivery is paused":      {failing(3, "none", paused), "fail broken works", []string{"defer_transports"}},
+		"for only two messages":   {failing(2, "none", paused), "ok not-seen works", nil},
 		"the user has a number":   {withOwnThreshold, "warn degraded works", nil},
-		"the cause is unknown":    {failing(3, ownStore, "deferred (host mta1.example.com[10.0.0.11] refused to talk to me: 421 4.3.2 Busy)"), "warn degraded works", nil},
+		"another cause":           {failing(3, ownStore, needsTLS), "warn degraded works", []string{"zimbraMtaLmtpTlsSecurityLevel may"}},
+		"it needs ten attempts":   {failing(10, ownStore, needsTLS), "fail broken works", nil},
 		"a former mailstore":      {failing(1, "none", oldStore), "warn degraded works", []string{"no known node"}},
 		"it responds to this run": {backAgain, "ok not-seen works", nil},
 	})
@@ -40,7 +42,7 @@ func afterMorning(lines ...string) mailServer {
 	return mailServer{log: normalMorning() + strings.Join(lines, "")}
 }
 
-func TestThreeProvidersThatRefuseTwoUsers(t *testing.T) {
+func TestProvidersThatRefuseFewUsers(t *testing.T) {
 	// refusals returns so many messages, which take turns at the providers and the users.
 	refusals := func(count, providers, users int, reply string) mailServer {
 		var lines []string
@@ -57,16 +59,18 @@ func TestThreeProvidersThatRefuseTwoUsers(t *testing.T) {
 	const listed, spam = "554 5.7.1 Client host [192.0.2.11] blocked using zen.spamhaus.org", "550 5.7.1 Message rejected as spam"
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"a blocklist":         {refusals(10, 3, 2, listed), "fail works broken", []string{"3 providers"}},
-		"one message less":    {refusals(9, 3, 2, listed), "warn works degraded", []string{"3 providers"}},
-		"another reason":      {refusals(20, 3, 2, spam), "fail works broken", nil},
-		"and one less":        {refusals(19, 3, 2, spam), "warn works degraded", []string{"3 providers"}},
-		"deferrals":           {refusals(20, 3, 2, "421 4.7.28 Unusual rate of mail from your IP address"), "fail works broken", nil},
-		"one user":            {refusals(30, 3, 1, listed), "warn works degraded", nil},
-		"two providers":       {refusals(30, 2, 2, listed), "warn works degraded", nil},
-		"unknown recipients":  {refusals(30, 3, 2, "550 5.1.1 User unknown"), "ok works works", nil},
-		"full mailboxes":      {refusals(30, 3, 2, "552 5.2.2 Over quota"), "ok works works", nil},
-		"greylisting of mail": {refusals(30, 3, 2, "450 4.2.0 Greylisted"), "ok works works", nil},
+		"a blocklist":          {refusals(10, 3, 2, listed), "fail works broken", []string{"3 providers"}},
+		"one message less":     {refusals(9, 3, 2, listed), "warn works degraded", []string{"3 providers"}},
+		"another reason":       {refusals(20, 2, 3, spam), "fail works broken", nil},
+		"and one less":         {refusals(19, 3, 3, spam), "warn works degraded", []string{"3 providers"}},
+		"deferrals":            {refusals(20, 3, 3, "421 4.7.28 Unusual rate of mail from your IP address"), "fail works broken", nil},
+		"one user":             {refusals(30, 3, 1, listed), "warn works degraded", nil},
+		"two users' redirects": {refusals(30, 3, 2, spam), "warn works degraded", nil},
+		"one provider":         {refusals(30, 1, 3, listed), "warn works degraded", nil},
+		"two providers":        {refusals(30, 2, 2, listed), "warn works degraded", nil},
+		"unknown recipients":   {refusals(30, 3, 2, "550 5.1.1 User unknown"), "ok works works", nil},
+		"full mailboxes":       {refusals(30, 3, 2, "552 5.2.2 Over quota"), "ok works works", nil},
+		"greylisting of mail":  {refusals(30, 3, 2, "450 4.2.0 Greylisted"), "ok works works", nil},
 	})
 
 	effects := refusals(8, 2, 2, listed).check(t)[1].Effects

@@ -348,20 +348,22 @@ var trafficCheck = &checks.Check{
 		limits.Sentence("The check warns at %s failed messages, unless all are refusals of one sender or recipient. It also "+
 			"warns if a fifth of the last %s messages have failed between successes.",
 			streak.RepeatedFailures.Default, streak.ShareWindow),
-		limits.Sentence("Errors fail the check at %s attempts for %s people, at %s lost messages of %s users, or if %s "+
-			"providers cannot be reached. If a milter, a filter, a transport or a setting of Postfix stops the mail, %s messages "+
-			"are enough.",
+		limits.Sentence("Whatever the error, the check fails if %s different messages of %s users have failed since the last success. "+
+			"That leaves out the failures for one recipient, a size, a quota or greylisting, and those at one provider or at a "+
+			"relay host for some of the mail.",
+			postfixlog.MinOutageMessages, postfixlog.MinOutageUsers),
+		limits.Sentence("Errors fail it earlier: at %s attempts for %s people, at %s lost messages of %s users, or if %s "+
+			"providers cannot be reached. If a milter, one of Carbonio's filters, a transport or the size limit stops the mail, "+
+			"%s messages are enough.",
 			streak.FailedAttempts.Default, streak.FailedPeople.Default, streak.MinLostMessages, streak.FailedPeople.Default,
 			failedProvidersSetting.Default, streak.RepeatedFailures.Default),
-		limits.Sentence("Postfix's refusals fail the check at %s senders whose mail was delivered before, if they are most of "+
-			"such senders, and always at %s.",
-			streak.MinRefused, streak.ManyRefused),
-		limits.Sentence("The refusals of %s providers fail the check at %s messages of %s users, or at %s messages if the "+
-			"bounces object to this server.",
-			failedProvidersSetting.Default, streak.LongRun, postfixlog.MinUserWitnesses, postfixlog.MinBlockedMessages),
-		limits.Sentence("Refused or discarded mail may be spam, so it counts only if it includes the mail of your users or of "+
-			"earlier senders. After %s without any external mail, many refusals for existing users warn too.",
-			streak.MaxSilence),
+		limits.Sentence("Refusals fail it earlier if they hit %s senders whose mail was delivered before, and those are most of "+
+			"such senders. The bounces of %s providers that object to this server fail it at %s messages of %s users.",
+			streak.MinRefused, postfixlog.MinDomains, postfixlog.MinBlockedMessages, postfixlog.MinUserWitnesses),
+		limits.Sentence("Refused or discarded external mail may be spam. It counts only if it includes the mail of %s earlier "+
+			"sources, or gets \"Relay access denied\" for recipients who have had mail. A rule that has let other mail through "+
+			"must hit %s earlier senders. After %s without any external mail, many refusals for existing users warn too.",
+			postfixlog.MinWitnesses, streak.MinRefused, streak.MaxSilence),
 		limits.Sentence("Errors for only one mailbox are a warning. Full or locked mailboxes count only if there are %s.",
 			streak.MinClosedAccounts),
 		limits.Sentence("Failures count for %s. They are only a warning if the last one is more than %s old, or if a restart "+

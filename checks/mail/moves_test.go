@@ -346,7 +346,7 @@ func TestFixPointsToTheStalledHop(t *testing.T) {
 		"connect to mbox1.example.com[10.0.0.11]:7025: Connection refused":      "/opt/zextras/log/mailbox.log",
 		"connect to 127.0.0.1[127.0.0.1]:10024: Connection refused":             "amavis",
 		"SASL authentication failed; server a.example.net[192.0.2.1] said: 535": "smtp_sasl_password_maps",
-		"mail transport unavailable":                                            "defer_transports",
+		"mail transport unavailable":                                            "transport_maps",
 	} {
 		host := mtaWithLog("", map[string]string{postqueue.Path + " -j": queued(12, "deferred", reason)})
 		assert.Contains(t, findingOnMTA(t, queueCheck, host).Remedy.String(), want)

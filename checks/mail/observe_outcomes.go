@@ -42,6 +42,12 @@ func examineStreaks(ctx context.Context, host checks.Host, logged []postfixlog.F
 		streaks[i].examineUnknownMailstore(ctx, host)
 	}
 	tests.Wait()
+
+	for failures := range xslices.Pointers(streaks) {
+		if len(failures.ErrorLines) == 0 && failures.LoggedBefore != "" {
+			failures.ErrorLines = errorlines.Last(ctx, host, []string{failures.LoggedBefore})
+		}
+	}
 	return streaks
 }
 

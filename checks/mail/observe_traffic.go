@@ -58,7 +58,7 @@ type failureStreak struct {
 	TableParameter string `json:"table_parameter,omitempty"`
 	// Restarted is when the hop's own service last started, if it runs on this node.
 	Restarted time.Time `json:"restarted,omitzero"`
-	// ErrorLines is what the hop's own program has logged about the failures, if it runs on this node.
+	// ErrorLines is what the hop's own program has logged about the failures, if it runs on this node, or else Postfix.
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 	// Store is set for a mailstore on this node that replies with an error.
 	Store storeChange `json:"store,omitzero"`
@@ -67,6 +67,8 @@ type failureStreak struct {
 	// IsOfSystemAccount is set if a mailstore's name did not resolve, and Postfix's tables still give it for an account that the
 	// installer has created. That is no mistake in one user's entry.
 	IsOfSystemAccount bool `json:",omitempty"`
+	// Senders is what 0.8.0 stored for the Internet, in place of the toll.
+	Senders int `json:",omitempty"`
 }
 
 // observeTraffic returns the last successes in this host's mail log, and the failures since then.

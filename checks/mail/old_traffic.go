@@ -43,6 +43,7 @@ func (j *trafficJudge) upgrade() {
 
 	for failures := range xslices.Pointers(j.streaks) {
 		failures.estimateRefusals()
+		failures.estimateToll()
 	}
 
 	old := j.Inbound
@@ -79,6 +80,19 @@ func (s *failureStreak) estimateRefusals() {
 		s.Refused, s.Known = refused, s.Subjects
 	case s.Route == postfixlog.RouteFromOutside && delivery.IsBySenderTable(s.Typical()) && s.Clients < streak.MinRefused:
 		s.Refused = refused
+	}
+}
+
+// estimateToll completes the general refusals of the users' own mail, for which releases up to 0.8.0 counted no users.
+func (s *failureStreak) estimateToll() {
+	isOfSenders := s.Route != postfixlog.RouteMailstore && s.Route != postfixlog.RouteFromOutside && s.Route != postfixlog.RouteStoppedIn
+	if s.Toll != (postfixlog.Toll{}) || !isOfSenders || !s.Refused.AreGeneral() {
+		return
+	}
+
+	s.Toll = postfixlog.Toll{Messages: s.Subjects, Users: max(s.Senders, s.Losers, s.Known)}
+	if !delivery.BlamesServer(s.Typical()) { // Otherwise the cases may have one sender.
+		s.Toll.Users = max(s.Toll.Users, s.Refused.Cases)
 	}
 }
 

@@ -27,7 +27,10 @@ type office struct {
 // An envelope is a message before Postfix has seen it.
 type envelope struct{ listener, client, from, to string }
 
-const officeSize = 12
+const (
+	officeSize = 12
+	pipe       = "pipe"
+)
 
 func (o *office) write(service, format string, args ...any) {
 	o.log.WriteString(logged(time.Minute, service, fmt.Sprintf(format, args...)))
@@ -96,9 +99,12 @@ func (o *office) filter(mail envelope, result string) {
 func providerOf(mail envelope) string { return "mx." + delivery.DomainOf(mail.to) + "[192.0.2.200]:25" }
 
 // newOffice returns a log in which every user and every partner has sent and received mail.
-func newOffice(seed uint64) *office {
+func newOffice(seed uint64) *office { return newOfficeKnowing(seed, officeSize) }
+
+// newOfficeKnowing is like newOffice for only the first so many of them.
+func newOfficeKnowing(seed uint64, people int) *office {
 	o := &office{random: rand.New(rand.NewPCG(seed, 0))}
-	for i := range officeSize {
+	for i := range people {
 		o.store(fromPartner(i), accepted)
 		o.attempt(fromWebmail(i), "m", "smtp", providerOf(fromWebmail(i)), accepted)
 		o.attempt(fromMailClient(i), "m", "smtp", providerOf(fromMailClient(i)), accepted)
@@ -118,8 +124,13 @@ var officeNoise = []func(o *office){
 	},
 	func(o *office) { // Known clients are listed, greylisted, or refused by a policy.
 		o.refuse(fromPartner(o.next()), o.pick("554 5.7.1 Service unavailable; Client host [198.51.100.1] blocked using bl.test",
-			"450 4.2.0 <a@b>: Recipient address rejected: Greylisted", "554 5.7.1 <a@b>: Relay access denied",
+			"450 4.2.0 <a@b>: Recipient address rejected: Greylisted",
 			"550 5.7.23 <a@b>: Recipient address rejected: SPF fail", "552 5.3.4 Message size exceeds fixed limit"))
+	},
+	func(o *office) { // Known clients try to relay, also to those to whom the users write.
+		mail := fromPartner(o.next())
+		mail.to = officePartner(o.next())
+		o.refuse(mail, "554 5.7.1 <"+mail.to+">: Relay access denied")
 	},
 	func(o *office) { // Spam comes from the servers of large providers too.
 		mail := fromPartner(o.next())
@@ -200,7 +211,7 @@ func (o *office) judge(t *testing.T) (problem checks.Finding, states map[userser
 	t.Helper()
 
 	states = map[userservice.Service][]userservice.State{}
-	for _, finding := range (mailServer{log: o.log.String(), responding: []string{checks.OutboundSMTPRef().Target()}}).check(t) {
+	for _, finding := range o.server().check(t) {
 		if finding.Status != checks.Pass && finding.Status != checks.Skip {
 			problem = finding
 		}
@@ -264,6 +275,12 @@ var officeFaults = map[string]struct {
 	}},
 	"the transport": {userservice.OutgoingMail, func(o *office, i int, words string) {
 		o.attempt(fromWebmail(i), "m", "error", "none", o.pick("deferred (", "bounced (")+words+")")
+	}},
+	"a script": {userservice.OutgoingMail, func(o *office, i int, words string) {
+		o.attempt(fromWebmail(i), "m", pipe, "disclaimer", o.pick("deferred (", "bounced (")+words+")")
+	}},
+	"Postfix's list of domains": {userservice.IncomingMail, func(o *office, i int, _ string) {
+		o.refuse(fromPartner(i), o.pick("454 4", "554 5")+".7.1 <"+officeUser(i)+">: Relay access denied")
 	}},
 	"other servers": {userservice.OutgoingMail, func(o *office, i int, words string) {
 		mail := fromMailClient(i)
@@ -349,16 +366,4 @@ func TestAFilterBeforeTheQueueAcceptsMailToo(t *testing.T) {
 	o.write("smtpd", "proxy-accept: END-OF-MESSAGE: 250 2.0.0 Ok: queued as B1; from=<a@b> to=<c@d> proto=ESMTP helo=<a>")
 	problem, _ = o.judge(t)
 	assert.Empty(t, problem.Status)
-}
-
-func TestFailuresOnSeveralRoutesAddUp(t *testing.T) {
-	o := newOffice(0)
-	for person := range 2 {
-		officeFaults["the mailstore"].fail(o, person, "No")
-		officeFaults["the route to it"].fail(o, person+2, "No")
-	}
-
-	problem, states := o.judge(t)
-	assert.Equal(t, checks.Warn, problem.Status)
-	assert.Equal(t, []userservice.State{userservice.Degraded}, states[userservice.IncomingMail])
 }

@@ -48,6 +48,26 @@ func ownRelayRemedy(mta apply.Node) checks.Remedy {
 		Then(changeRelayHostRemedy(mta))
 }
 
+// implicitTLSRemedy returns the fix for a relay host that waits for TLS, while Postfix waits for its greeting. configd has no
+// attribute for wrapper mode.
+func implicitTLSRemedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("Use port 587 in zimbraMtaRelayHost. Port 465 works only in wrapper mode (smtp_tls_wrappermode = yes and " +
+		"smtp_tls_security_level = encrypt). Set that only for the relay host's transport in master.cf.in, because in main.cf " +
+		"it also applies to the mail filters.").
+		Then(mta.Edit(apply.RelayHost))
+}
+
+// forgottenDomainRemedy returns the fix for a domain that Postfix's tables do not find. The domain is empty if there are several.
+func forgottenDomainRemedy(domain string) checks.Remedy {
+	domain = cmp.Or(domain, "DOMAIN")
+	return checks.Fixf("Set the domain's zimbraMailStatus to enabled, unless you have given the domain up. Postfix finds it only "+
+		"with that status, with the zimbraDomainType local or alias, and through the LDAP tables in these parameters.").
+		InspectHere("%s\n%s",
+			fix.AsZextras("carbonio prov -l gd %s zimbraMailStatus zimbraDomainType", domain),
+			showParameters("virtual_mailbox_domains", "virtual_alias_domains")).
+		Then(apply.HowToSetWith("md "+domain, "zimbraMailStatus"))
+}
+
 func changeRelayHostRemedy(mta apply.Node) checks.Remedy {
 	return checks.Fixf("With an empty zimbraMtaRelayHost, the MTA delivers mail itself.").Then(mta.Edit(apply.RelayHost))
 }
@@ -118,20 +138,37 @@ var restrictions = []restriction{
 	{"Helo command rejected: Host not found", "the rule reject_unknown_helo_hostname"},
 	{"Sender address rejected: Domain not found", "the rule reject_unknown_sender_domain"},
 	{"Helo command rejected: need fully", "the rule reject_non_fqdn_helo_hostname"},
-	{"Sender address rejected: not owned by", "the rule reject_sender_login_mismatch, or its table smtpd_sender_login_maps"},
-	{"Client host rejected", "the rule about clients, such as one in smtpd_client_restrictions"},
 	{"Helo command rejected", "the rule about HELO names, such as one in smtpd_helo_restrictions"},
 	{"Sender address rejected", "the rule about senders, such as one in smtpd_sender_restrictions"},
 	{"Recipient address rejected", "the rule in smtpd_recipient_restrictions or smtpd_relay_restrictions, or its policy service"},
 	{"Relay access denied", "smtpd_relay_restrictions, which needs permit_sasl_authenticated"},
 }
 
-// findRestriction returns the rule that has given a reply, or one that stands for any other.
-func findRestriction(reply string) restriction {
-	if i := slices.IndexFunc(restrictions, func(rule restriction) bool { return strings.Contains(reply, rule.words) }); i >= 0 {
-		return restrictions[i]
+// restrictionRemedy returns the fix for the rule that has given a reply.
+func restrictionRemedy(mta apply.Node, reply string) checks.Remedy {
+	showRules := shell.Commandf("%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath))
+	known := slices.IndexFunc(restrictions, func(rule restriction) bool { return strings.Contains(reply, rule.words) })
+
+	switch {
+	case delivery.IsByDNSRule(reply):
+		return checks.Fixf("Check this node's DNS resolver. If it works, remove %s.", restrictions[known].name).
+			InspectHere("%s", showRules).
+			Then(mta.RemoveRestriction())
+	case strings.Contains(reply, "Client host rejected"):
+		return checks.Fixf("Correct the rule about clients in zimbraMtaSmtpdClientRestrictions (smtpd_client_restrictions). "+
+			"If that has none, look in zimbraMtaRestriction.").
+			InspectHere("%s", showRules).
+			Then(mta.Edit(apply.ClientRules))
+	case strings.Contains(reply, "Sender address rejected: not owned by"):
+		// The sources are smtpd_sender_login_maps.cf and smtpd_sender_restrictions.cf in carbonio-core.
+		return checks.Fixf("Make sure that zimbraMtaSmtpdSenderLoginMaps has the table proxy:ldap:/opt/zextras/conf/ldap-slm.cf, "+
+			"which lists who owns each address. The rule that needs it is in zimbraMtaSmtpdSenderRestrictions.").
+			InspectHere("%s", showParameters("smtpd_sender_login_maps", "smtpd_sender_restrictions")).
+			Then(mta.Edit(apply.SenderOwners))
+	case known < 0:
+		return checks.Fixf("Correct the rule, the policy service or the milter that gives the quoted error.").InspectHere("%s", showRules)
 	}
-	return restriction{name: "the rule, the policy service or the milter that gives this reply"}
+	return checks.Fixf("Correct or remove %s.", restrictions[known].name).InspectHere("%s", showRules).Then(mta.RemoveRestriction())
 }
 
 // refusalRemedy returns the fix for mail that Postfix turns away.
@@ -180,14 +217,7 @@ func (s failureStreak) refusalRemedy(scope checks.Scope, mta, logPath string) ch
 	case delivery.IsLocalError(reason), s.FailedTable != "":
 		return showLog
 	}
-
-	culprit := findRestriction(reason)
-	advice := checks.Fixf("Correct or remove %s.", culprit.name)
-	if delivery.IsByDNSRule(reason) {
-		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s.", culprit.name)
-	}
-	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-		Then(node.RemoveRestriction().OnNode(mta))
+	return restrictionRemedy(node, reason).OnNode(mta)
 }
 
 func contentRuleRemedy(mta apply.Node) checks.Remedy {

@@ -83,7 +83,7 @@ func (s Streak) Grade(scope checks.Scope) userservice.State {
 	switch {
 	case s.OutOf > 0:
 		return userservice.Degraded
-	case ofErrors == userservice.Broken, s.hasHitEverybody():
+	case ofErrors == userservice.Broken, s.HasHitEverybody():
 		return userservice.Broken
 	case s.Refused.AreGeneral() && s.Subjects >= RepeatedFailures.Default:
 		return userservice.Degraded
@@ -91,8 +91,8 @@ func (s Streak) Grade(scope checks.Scope) userservice.State {
 	return ofErrors
 }
 
-// hasHitEverybody reports whether the failures are an outage because of their share among those who have succeeded before.
-func (s Streak) hasHitEverybody() bool {
+// HasHitEverybody reports whether the failures are an outage because of their share among those who have succeeded before.
+func (s Streak) HasHitEverybody() bool {
 	if s.Refused.Attempts == 0 {
 		return s.Known >= max(several, s.OfKnown)
 	}

@@ -149,19 +149,6 @@ func Gist(reason string) string {
 	return strings.Join(words, " ")
 }
 
-// Plus returns the counts of two streaks together. The same people may be in both, so their number is the larger one.
-func (s Streak) Plus(other Streak) Streak {
-	s.Attempts += other.Attempts
-	s.Subjects += other.Subjects
-	s.Lost += other.Lost
-	s.Refused.Attempts += other.Refused.Attempts
-	s.Refused.Subjects += other.Refused.Subjects
-	s.Refused.Lost += other.Refused.Lost
-	s.People = max(s.People, other.People)
-	s.Losers = max(s.Losers, other.Losers)
-	return s
-}
-
 // Typical returns the most frequent reason.
 func (s Streak) Typical() string {
 	if s.CommonReason != "" {

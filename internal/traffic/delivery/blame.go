@@ -39,6 +39,9 @@ func IsHarmlessForAnyone(reply string) bool {
 // IsHarmlessForStrangers reports whether a reply is one with which Postfix is meant to keep strangers out.
 func IsHarmlessForStrangers(reply string) bool { return strangerPattern.MatchString(reply) }
 
+// IsRelayDenial reports whether Postfix has refused a recipient because it does not host the domain.
+func IsRelayDenial(reply string) bool { return strings.HasSuffix(reply, "Relay access denied") }
+
 // IsLocalError reports whether Postfix's reply blames its own mail system.
 func IsLocalError(reply string) bool { return strings.HasPrefix(ParseReplyCode(reply).Status, "4.3.") }
 
@@ -79,6 +82,9 @@ func IsByContentRule(reason string) bool { return strings.HasSuffix(reason, "_ch
 
 // IsByAccessTable reports whether a reply is that of an access table, or of the restriction "reject".
 func IsByAccessTable(reply string) bool { return strings.HasSuffix(reply, "rejected: Access denied") }
+
+// IsBySenderRule reports whether Postfix has refused the sender's address.
+func IsBySenderRule(reply string) bool { return strings.Contains(reply, "Sender address rejected") }
 
 // IsBySenderTable is like [IsByAccessTable] for a table of senders.
 func IsBySenderTable(reply string) bool {
@@ -179,6 +185,10 @@ func IsTransportFailure(reason string) bool {
 	return slices.Contains([]string{"mail transport unavailable", PausedTransport, "unknown mail transport error"},
 		strings.TrimPrefix(reason, SuspendedPrefix))
 }
+
+// LacksTransport reports whether a reason is only a domain. Carbonio's virtual_transport is "error", which gives that reason
+// if transport_maps does not name a mailstore for the recipient.
+func LacksTransport(reason string) bool { return !strings.Contains(reason, " ") }
 
 // CutUnresolvedName returns the name in the reason that Postfix gives if a lookup through the C library fails.
 func CutUnresolvedName(reason string) (name string, found bool) {

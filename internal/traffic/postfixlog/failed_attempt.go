@@ -41,6 +41,19 @@ func (a failedAttempt) user() string {
 	return cmp.Or(a.recipient, a.message.user())
 }
 
+// owner is like user, but prefers the recipient on the way to a mailbox, and the sender on the way out. The log does not always
+// show that those are users, as after a filter that hands mail back with sendmail.
+func (a failedAttempt) owner() string {
+	switch a.route.kind {
+	case RouteMailstore, RouteHosted:
+		return a.recipient
+	case RouteRelay, RouteOtherRelay, RouteTransport, RouteInternet, RouteProvider:
+		return a.sender()
+	case RouteFilter, RouteOwnMail, RouteSubmission, RouteFromOutside, RouteStoppedIn, RouteStoppedOut:
+	}
+	return a.user()
+}
+
 func (a failedAttempt) sender() string { return a.message.original().sender }
 
 func (a failedAttempt) source() string { return a.message.original().source() }
@@ -77,6 +90,16 @@ func (a failedAttempt) provider() string {
 
 func (a failedAttempt) reachedNoServer() bool {
 	return a.failure.Step == delivery.StepLookup || a.failure.Reply.Code == 0 && a.failure.LacksGreeting(a.reason)
+}
+
+func (a failedAttempt) isForClosedMailbox() bool {
+	return delivery.IsFullMailbox(a.failure) || delivery.IsLockedMailbox(a.failure)
+}
+
+// isForForgottenDomain reports whether Postfix has taken one of the platform's domains for another's. The same refusal for any
+// other domain is on no route.
+func (a failedAttempt) isForForgottenDomain() bool {
+	return a.route.kind == RouteFromOutside && delivery.IsRelayDenial(a.reason)
 }
 
 // isNotOurMail reports whether the message is a bounce, or forwarded from outside. Other servers refuse much of that

@@ -135,7 +135,7 @@ func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	switch {
 	case !failure.Hop.Address.IsValid(), delivery.IsLoop(attempt.reason):
 		s.addUnrouted(attempt)
-	case (delivery.IsFullMailbox(failure) || delivery.IsLockedMailbox(failure)) && routeTo(failure.Hop, attempt.service, s.relayHost).kind == RouteMailstore:
+	case attempt.isForClosedMailbox() && routeTo(failure.Hop, attempt.service, s.relayHost).kind == RouteMailstore:
 		s.addServerFailure(unlessSeveralKnown)
 	case delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
 	case delivery.MayBeUnknownRecipient(failure, attempt.reason):
@@ -167,9 +167,16 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 		s.addOutsideFailure(attempt)
 	case delivery.IsTransportFailure(attempt.reason):
 		s.fail(route{kind: RouteTransport}, attempt)
-	case attempt.message.original().isFromUser() && !delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
+	case !attempt.message.original().isFromUser(), delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
+	case attempt.service != pipeService:
 		// A domain may be blocked on purpose.
 		s.fail(route{kind: RouteTransport}, attempt.unless(MinWitnesses, domain, true))
+	case !s.wasOvertaken(scriptRoute, attempt):
+		// A script has failed. It may serve only a domain of its own, as a fax gateway does.
+		if !s.known.domains.has(domain) {
+			attempt.doubt = doubt{witness: domain, quorum: MinWitnesses}
+		}
+		s.fail(scriptRoute, attempt)
 	}
 }
 

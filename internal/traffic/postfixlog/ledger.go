@@ -41,6 +41,8 @@ type ledger struct {
 	users    map[RouteKind]nameSet
 	failures map[failureClass][]*tracedAttempt
 	inbound  inbound
+	// hasDroppedRefusals is set if older refusals had to make room for newer ones.
+	hasDroppedRefusals bool
 
 	// These are the last final deliveries, and the last message that Postfix has accepted from outside.
 	lastStored, lastOutgoing, lastArrival moment
@@ -170,6 +172,11 @@ func (l *ledger) addArrival(attempt *tracedAttempt) {
 }
 
 func (l *ledger) addDelivery(attempt *tracedAttempt) {
+	if attempt.service == pipeService {
+		// The log does not show what becomes of the message, and no other success would end the refusals.
+		l.endRefusals(attempt, directionLocal, directionOut)
+		l.endScriptFailures(attempt)
+	}
 	if !attempt.hop.Address.IsValid() {
 		return
 	}
@@ -196,12 +203,19 @@ func (l *ledger) addDelivery(attempt *tracedAttempt) {
 		l.lastSentTo[hash(domain)] = attempt.moment
 		l.succeed(route{kind: RouteInternet}, attempt)
 		l.succeed(route{kind: RouteTransport}, attempt)
+		l.endScriptFailures(attempt)
 		l.succeed(route{RouteProvider, attempt.hop.Provider()}, attempt)
 		l.addFinalDelivery(attempt, directionLocal, directionOut)
 
 		if l.countDestinations() >= l.keptDestinations+maxNewDestinations {
 			l.forgetIdleDestinations()
 		}
+	}
+}
+
+func (l *ledger) endScriptFailures(attempt *tracedAttempt) {
+	if attempt.message.original().isFromUser() {
+		l.succeed(scriptRoute, attempt)
 	}
 }
 
@@ -226,12 +240,15 @@ func (l *ledger) forgetIdleDestinations() {
 	l.keptDestinations = l.countDestinations()
 }
 
-// addFinalDelivery ends the refusals and the discards of the mail that comes the same way as a delivered message.
 func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) {
 	if !slices.Contains(directions, directionOut) || !l.known.isFull() {
 		l.known.addDelivery(attempt)
 	}
+	l.endRefusals(attempt, directions...)
+}
 
+// endRefusals ends the refusals and the discards of the mail that comes the same way as a delivered message.
+func (l *ledger) endRefusals(attempt *tracedAttempt, directions ...string) {
 	original := attempt.message.original()
 	switch {
 	case attempt.isRetry(): // It has passed the rules and the filters long ago.
@@ -291,5 +308,9 @@ func (l *ledger) keep(attempt *tracedAttempt, class failureClass) {
 		class.hasKnownSender = l.known.hasSenderOf(original)
 	}
 
-	l.failures[class] = recent.Append(l.failures[class], attempt, max(streak.KeptFailures, l.site.keptFailures))
+	limit := max(streak.KeptFailures, l.site.keptFailures)
+	if attempt.wasTurnedAway() && len(l.failures[class]) == limit {
+		l.hasDroppedRefusals = true
+	}
+	l.failures[class] = recent.Append(l.failures[class], attempt, limit)
 }

@@ -66,6 +66,9 @@ func cutAddressField(text, name string) (address, rest string, ok bool) {
 	return "", text, false
 }
 
+// pipeService hands messages to a command, such as a script that adds a disclaimer.
+const pipeService = "pipe"
+
 // These are the results of a delivery attempt, as Postfix logs them.
 const (
 	statusSent     = "sent"

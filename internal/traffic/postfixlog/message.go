@@ -104,6 +104,8 @@ type tracedAttempt struct {
 	message          *tracedMessage
 	// These are the lookup table and the milter that had failed just before Postfix refused the message.
 	table, milter string
+	// loggedBefore is the remark that the same process has logged just before.
+	loggedBefore string
 	// These are the positions of the last deliveries to a mailstore and to another machine before a failed one.
 	lastStored, lastOutgoing int
 }

@@ -69,7 +69,7 @@ func (s *outcomeSorter) dropAimedRules(failures []failedAttempt) []failedAttempt
 	var kept []failedAttempt
 	for reason, alike := range groupByReason(failures) {
 		ofKnown := xslices.Filter(alike, func(attempt failedAttempt) bool { return s.knownVictim(attempt) != "" })
-		isRoutine := len(earlier[reason]) > 0 && countDistinct(ofKnown, s.knownVictim) < streak.MinRefused
+		isRoutine := countDistinct(ofKnown, s.knownVictim) < s.countNeededSenders(reason, earlier[reason])
 		isAimed := isAimedRule(alike)
 
 		for _, attempt := range alike {
@@ -85,10 +85,22 @@ func (s *outcomeSorter) dropAimedRules(failures []failedAttempt) []failedAttempt
 	return kept
 }
 
+// countNeededSenders returns how many known senders a rule must have hit, given its refusals before the last success. Known sources
+// are not always enough, because the large providers pass on spam too.
+func (s *outcomeSorter) countNeededSenders(reason string, earlier []failedAttempt) int {
+	switch {
+	case len(earlier) > 0:
+		return streak.MinRefused
+	case s.hasDroppedRefusals && !delivery.IsRelayDenial(reason), delivery.IsBySenderRule(reason):
+		return MinWitnesses
+	}
+	return 0
+}
+
 // isAimedRule reports whether refusals with the same reason are all about one recipient, one domain or a few listed senders.
 func isAimedRule(alike []failedAttempt) bool {
 	reason := alike[0].reason
-	isAboutSender := strings.Contains(reason, "Sender address rejected")
+	isAboutSender := delivery.IsBySenderRule(reason)
 	domains := countDistinct(alike, func(attempt failedAttempt) string { return delivery.DomainOf(attempt.message.sender) })
 
 	switch {

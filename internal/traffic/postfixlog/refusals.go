@@ -31,6 +31,9 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	case slices.Contains(submissionListeners, message.listener):
 		// Everybody is refused there before a login.
 		return
+	case message.isIncoming() && delivery.IsRelayDenial(attempt.reason) && s.isOwnAddress(attempt.recipient):
+		taken = route{RouteFromOutside, originOf(message)}
+		attempt = attempt.unless(1, attempt.recipient, s.lastStoredFor[hash(attempt.recipient)] > 0)
 	case message.isIncoming() && (isFault || !delivery.IsHarmlessForStrangers(attempt.reason)):
 		taken = route{RouteFromOutside, originOf(message)}
 		isKnown := s.known.sources.has(message.source()) && (!delivery.IsContentVerdict(attempt.reason) || s.known.recipients.has(message.sender))
@@ -52,6 +55,19 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 		attempt.doubt = doubt{witness: attempt.witness}
 	}
 	s.fail(taken, attempt)
+}
+
+// isOwnAddress reports whether a recipient is in one of the platform's domains, even if Postfix's tables lack that. Strangers try to
+// relay all day, and LDAP may hang, so it is queried only if the log shows no delivery to a mailstore.
+func (s *outcomeSorter) isOwnAddress(recipient string) bool {
+	switch domain := delivery.DomainOf(recipient); {
+	case strings.ContainsAny(recipient, `%!"`): // Postfix takes such an address for a route to another domain.
+		return false
+	case s.lastStored.position == 0:
+		return s.IsActive(domain)
+	default:
+		return s.routes[route{RouteHosted, domain}] != nil
+	}
 }
 
 // isOwnError reports whether Postfix has refused a message for an error of its own.

@@ -18,7 +18,7 @@ const (
 	RouteRelay       RouteKind = "relay"       // the server in relayhost
 	RouteOtherRelay  RouteKind = "other-relay" // a relay for some senders or domains
 	RouteHosted      RouteKind = "hosted"      // mail for the platform's domains that Postfix passes to no server
-	RouteTransport   RouteKind = "transport"   // other mail for which Postfix starts no delivery
+	RouteTransport   RouteKind = "transport"   // other mail that Postfix, or a script, passes to no server
 	RouteOwnMail     RouteKind = "own-mail"    // the mail that the platform's nodes submit
 	RouteSubmission  RouteKind = "submission"  // the mail that clients submit after a login
 	RouteFromOutside RouteKind = "outside"     // the mail that outside clients and gateways submit
@@ -38,6 +38,9 @@ type route struct {
 	kind RouteKind
 	name string
 }
+
+// scriptRoute is that of the users' mail through a command. Forwarded mail and bounces may pass it by, so they do not end its failures.
+var scriptRoute = route{RouteTransport, pipeService}
 
 // key returns the route's name in [mark.Attempts]. A provider is given by a short hash, because an observation must not
 // list whom the users write to.

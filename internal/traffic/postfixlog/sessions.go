@@ -63,6 +63,7 @@ func (t *mailTrace) addSessionLine(line logLine) {
 	switch {
 	case strings.HasPrefix(line.text, "connect from "):
 		t.sessionOf(line)
+		t.remarks.Delete(line.pid)
 	case strings.HasPrefix(line.text, "disconnect from "):
 		t.endSession(line)
 	case strings.HasPrefix(line.text, "client=") && line.queueID != "":
@@ -154,12 +155,12 @@ func (t *mailTrace) addWarning(line logLine, text string) {
 		if session, isOpen := t.sessions.Get(line.pid); isOpen {
 			session.failedMilter = strings.Clone(match[1])
 		}
-		return
 	}
 
 	queueID, text, _ := strings.Cut(text, ": ")
 	message, isOpen := t.open.Get(queueID)
 	if !isOpen || message.isQueued || message.isExplained {
+		t.addRemark(line)
 		return
 	}
 

@@ -18,8 +18,7 @@ import (
 func (s *outcomeSorter) count(kind RouteKind, failures []failedAttempt, last failedAttempt) streak.Streak {
 	counts := streak.Count(xslices.Map(failures, s.describe))
 	counts.Last = last.at.UTC()
-	counts.Reason = delivery.NormalizeReason(s.redact(last.reason))
-	counts.CommonReason = s.redact(counts.CommonReason)
+	counts.Reason = delivery.NormalizeReason(last.reason)
 
 	switch {
 	case counts.Refused.Attempts == 0:

@@ -34,6 +34,8 @@ type Failures struct {
 	RouteKey string `json:"route_key,omitempty"`
 	// Streak.Last leaves out the failures that Postfix repeats without trying the server again.
 	streak.Streak
+	// Releases up to 0.8.0 lack the Toll.
+	Toll Toll `json:",omitzero"`
 	// Failure and IsBounce describe the last failure. For RouteOwnMail, the hop is the refused client.
 	delivery.Failure
 	// IsBounce is set if the mail does not wait in the queue for another attempt.
@@ -44,8 +46,6 @@ type Failures struct {
 	Domains   int `json:"domains"`
 	Providers int `json:"providers"`
 	Clients   int `json:"clients,omitempty"`
-	// Senders is set for RouteInternet. Releases up to 0.7.0 lack it.
-	Senders int `json:",omitempty"`
 	// Domain is the domain of the recipients, if they have only one.
 	Domain string `json:"domain,omitempty"`
 	// SinceAnyDelivery counts the attempts after the last success of any route in the same direction.
@@ -58,6 +58,8 @@ type Failures struct {
 	FailedTable string `json:"failed_table,omitempty"`
 	// FailedMilter is the address of the milter that Postfix could not consult, such as "inet:127.0.0.1:7026".
 	FailedMilter string `json:",omitempty"`
+	// LoggedBefore is what the same process of Postfix has logged just before a failure. It may hold addresses, so it is not stored.
+	LoggedBefore string `json:"-"`
 
 	// Reloaded is when Postfix was last reloaded or started, or that table was built, if that was after the last failure.
 	Reloaded time.Time `json:"reloaded,omitzero"`
@@ -197,25 +199,6 @@ func (s *outcomeSorter) wasLifted(attempt failedAttempt) bool {
 	return attempt.route.kind == RouteProvider && attempt.position <= s.liftedUpTo[attempt.gist()]
 }
 
-// findEndedOutages returns the outages of all outgoing mail that a success has ended, by the position of the delivery before each.
-// Their failures were no single provider's matter.
-func (s *outcomeSorter) findEndedOutages() map[int]bool {
-	runs := map[int][]failedAttempt{}
-	for _, attempt := range s.beforeSuccess(route{kind: RouteInternet}) {
-		if attempt.isRefusal {
-			runs[attempt.lastOutgoing] = append(runs[attempt.lastOutgoing], attempt)
-		}
-	}
-
-	isOver := map[int]bool{}
-	for start, run := range runs {
-		senders := countDistinct(run, failedAttempt.sender)
-		isOfMany := senders >= streak.MinRefused || senders >= MinUserWitnesses && len(run) >= MinBlockedMessages
-		isOver[start] = isOfMany && countDistinct(run, failedAttempt.provider) >= MinDomains
-	}
-	return isOver
-}
-
 func longestStreaks(streaks []Failures, limit int) []Failures {
 	slices.SortFunc(streaks, func(a, b Failures) int {
 		return cmp.Or(b.Refused.Cases-a.Refused.Cases, b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()),
@@ -260,12 +243,7 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 	if len(failures) == 0 {
 		return nil
 	}
-	last := failures[0]
-	for _, attempt := range failures {
-		if !attempt.isRepeatedFromMemory() {
-			last = attempt
-		}
-	}
+	last := findLastTried(failures)
 
 	beside := s.lastDeliveryBeside(kind, last)
 	if beside.reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
@@ -273,27 +251,17 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 		return nil
 	}
 
-	summary := Failures{
-		Route:            kind,
-		RouteKey:         last.route.key(),
-		Streak:           s.count(kind, failures, last),
-		Failure:          last.failure,
-		IsBounce:         last.status != statusDeferred,
-		IsHeld:           last.status == statusHeld,
-		Domains:          countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }),
-		Providers:        countDistinct(failures, failedAttempt.provider),
-		Clients:          countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
-		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside.position })),
-		IsOneOfSeveral:   s.isOneOfSeveral(kind, failures),
-		FailedTable:      last.table,
-		FailedMilter:     last.milter,
-		IsReleased:       !s.trace.lastRelease.Before(last.at),
-	}
-	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && shell.IsPlain(domain) && (kind == RouteProvider || kind == RouteHosted) {
+	summary := s.measure(kind, failures)
+	summary.Reason = delivery.NormalizeReason(s.redact(last.reason))
+	summary.CommonReason = s.redact(summary.CommonReason)
+	summary.SinceAnyDelivery = len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside.position }))
+	summary.IsOneOfSeveral = s.isOneOfSeveral(kind, failures)
+	summary.IsReleased = !s.trace.lastRelease.Before(last.at)
+	summary.LoggedBefore = findLoggedBefore(failures, summary.Typical())
+
+	isAboutDomain := kind == RouteProvider || kind == RouteHosted || last.isForForgottenDomain()
+	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && shell.IsPlain(domain) && isAboutDomain {
 		summary.Domain = domain
-	}
-	if kind == RouteInternet {
-		summary.Senders = countDistinct(failures, failedAttempt.sender)
 	}
 	if kind == RouteOwnMail {
 		summary.Hop.Address = last.message.address
@@ -313,6 +281,37 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 		summary.First = history.firstFailure.UTC()
 	}
 	return []Failures{summary}
+}
+
+// measure returns the part of a streak that does not depend on what has happened since. Its reasons may still hold secrets.
+func (s *outcomeSorter) measure(kind RouteKind, failures []failedAttempt) Failures {
+	last := findLastTried(failures)
+	counts := s.count(kind, failures, last)
+
+	return Failures{
+		Route:        kind,
+		RouteKey:     last.route.key(),
+		Streak:       counts,
+		Toll:         countToll(failures, counts.Refused),
+		Failure:      last.failure,
+		IsBounce:     last.status != statusDeferred,
+		IsHeld:       last.status == statusHeld,
+		Domains:      countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }),
+		Providers:    countDistinct(failures, failedAttempt.provider),
+		Clients:      countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
+		FailedTable:  last.table,
+		FailedMilter: last.milter,
+	}
+}
+
+// findLastTried returns the last failure that Postfix has not only repeated from memory, or else the first.
+func findLastTried(failures []failedAttempt) failedAttempt {
+	for _, attempt := range slices.Backward(failures) {
+		if !attempt.isRepeatedFromMemory() {
+			return attempt
+		}
+	}
+	return failures[0]
 }
 
 // listSuccesses returns when each route last worked. It knows a replaced route only after that was summarized.

@@ -32,6 +32,8 @@ type mailTrace struct {
 	open, removed recent.Map[string, *tracedMessage]
 	// sessions holds the open session of each smtpd process.
 	sessions recent.Map[string, *smtpSession]
+	// remarks holds the last remark of each process that has made no attempt since.
+	remarks  recent.Map[string, remark]
 	heldBack []*tracedAttempt
 	attempts int
 
@@ -50,6 +52,7 @@ func newMailTrace(classifyClient func(netip.Addr) clientKind, visit func(*traced
 	trace.open.Limit = maxOpenMessages
 	trace.removed.Limit = lookahead
 	trace.sessions.Limit = lookahead
+	trace.remarks.Limit = lookahead
 	return trace
 }
 
@@ -78,6 +81,7 @@ func (t *mailTrace) add(line logLine) {
 	case line.service == "postscreen" && (strings.HasPrefix(line.text, "DENYLISTED [") || strings.HasPrefix(line.text, "BLACKLISTED [")):
 		t.addDeniedClient(line)
 	case line.queueID == "":
+		t.addRemark(line)
 	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+roundtrip.MessageIDPrefix):
 		t.messageOf(line).hasTestID = true
 	case line.service == "cleanup":
@@ -127,6 +131,7 @@ func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *t
 		service:         line.service,
 		queueID:         line.queueID,
 		message:         message,
+		loggedBefore:    t.takeRemark(line),
 	}
 	t.heldBack = append(t.heldBack, added)
 

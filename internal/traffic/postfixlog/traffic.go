@@ -17,8 +17,6 @@ const (
 	// MinProviders and MinDomains are the numbers from which a failure is not blamed on the providers, or on the domains.
 	MinProviders = 2
 	MinDomains   = 3
-	// MinBlockedMessages is the number of messages whose refusal by several providers is an outage, if they object to the server.
-	MinBlockedMessages = 10
 	// MaxQueriedDomains limits how many domains are looked up, because each lookup starts several programs.
 	MaxQueriedDomains = 5
 )

@@ -59,9 +59,7 @@ func keepConfirmed(failures []failedAttempt) []failedAttempt {
 // dropFewClosedMailboxes returns a mailstore's failures without those for full or locked mailboxes, unless there are many
 // of them. A tenant may be locked on purpose, which access.domains judges.
 func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []failedAttempt {
-	isClosed := func(attempt failedAttempt) bool {
-		return delivery.IsFullMailbox(attempt.failure) || delivery.IsLockedMailbox(attempt.failure)
-	}
+	isClosed := failedAttempt.isForClosedMailbox
 	areMany := func() bool {
 		return countDistinct(xslices.Filter(failures, isClosed), func(a failedAttempt) string { return a.recipient }) >= streak.MinClosedAccounts
 	}
