@@ -212,8 +212,6 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		return loopRemedy(onMTA)
 	case h.isOpenDKIM():
 		return openDKIMRemedy(scope.Vantage(mta).OS, outlook)
-	case h.role == roleRelay && hop.Port == implicitTLSPort && h.Step == delivery.StepSession && h.Reply.Code == 0 && h.LacksGreeting(h.reason):
-		return implicitTLSRemedy(onMTA)
 	case h.isAtPublicAddress(scope):
 		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
@@ -257,14 +255,17 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 // relayRemedy returns the fix for a relay host that has a valid name.
 func (h failingHop) relayRemedy(mta apply.Node, outlook string) checks.Remedy {
 	settings := showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")
+	isSilent := h.Reply.Code == 0 && h.LacksGreeting(h.reason)
 
 	switch {
+	case isSilent && h.Step == delivery.StepSession && h.Hop.Port == implicitTLSPort:
+		return implicitTLSRemedy(mta)
 	case delivery.WantsLogin(h.reason):
 		return checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 			"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook).
 			InspectHere("%s", settings).
 			Then(mta.Edit(apply.RelayPasswords))
-	case h.Reply.Code == 0 && h.LacksGreeting(h.reason):
+	case isSilent:
 		return checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook).
 			InspectHere("%s", settings).

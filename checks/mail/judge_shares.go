@@ -18,7 +18,6 @@ import (
 func (j trafficJudge) judgeShare(failures failureStreak) mailProblem {
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
-	problem.errorLines = failures.ErrorLines.Shown()
 	problem.isFromLatestAttempts = true
 	problem.failures = mark.Attempts{failures.RouteKey: failures.Last}
 

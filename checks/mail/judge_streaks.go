@@ -64,6 +64,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	for i, failures := range j.streaks {
 		if states[i] != userservice.NotSeen && failures.Route != hidden {
 			problem := j.judgeStreak(failures, states[i])
+			problem.errorLines = failures.ErrorLines.Shown()
 			problem.discardsMail = failures.losesMailByContentRule() || failures.isDiscardedAsSpam()
 			problem.leavesMailWaiting = failures.leavesMailWaiting()
 			problem.forbidsFlush = failures.mayBeThrottling()
@@ -190,7 +191,6 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
-	problem.errorLines = failures.ErrorLines.Shown()
 	problem.isFromLatestAttempts = !j.failsByCounts(failures)
 	if failures.isRefusedByPostfix() && delivery.IsMilterFailure(failures.Typical()) {
 		problem.text = checks.Textf("%s, because %s failed", problem.text, failures.nameMilter())

@@ -150,7 +150,7 @@ func restrictionRemedy(mta apply.Node, reply string) checks.Remedy {
 	known := slices.IndexFunc(restrictions, func(rule restriction) bool { return strings.Contains(reply, rule.words) })
 
 	switch {
-	case delivery.IsByDNSRule(reply):
+	case known >= 0 && delivery.IsByDNSRule(reply):
 		return checks.Fixf("Check this node's DNS resolver. If it works, remove %s.", restrictions[known].name).
 			InspectHere("%s", showRules).
 			Then(mta.RemoveRestriction())
