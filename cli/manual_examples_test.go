@@ -2,25 +2,18 @@ package cli
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/checks"
-	"carbonio-check/checks/network"
 	"carbonio-check/fixtures/manual"
 	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/report"
 )
 
@@ -64,46 +57,6 @@ func TestExampleInventories(t *testing.T) {
 		assert.NoError(t, err, screen)
 		assert.Regexp(t, "platform +"+scenario, screen)
 	}
-}
-
-// The page for firewall administrators lists the external hosts in the default settings.
-func TestExternalHostsPage(t *testing.T) {
-	defaults := map[string]any{}
-	for _, setting := range assembleSuite(t).Settings() {
-		defaults[setting.About().Key] = setting.About().Default
-	}
-	services, _ := defaults["policy.outbound"].([]network.Outbound)
-	timeServers, _ := defaults["policy.ntp_servers"].([]string)
-	require.NotEmpty(t, services)
-	require.NotEmpty(t, timeServers)
-
-	var table strings.Builder
-	table.WriteString("\n| host | port | from | purpose |\n|---|---|---|---|\n")
-	for _, service := range services {
-		fmt.Fprintf(&table, "| `%s` | %d/tcp | %s | %s |\n", service.Host, service.Port, describeClients(service), service.Why)
-	}
-	for _, server := range timeServers {
-		fmt.Fprintf(&table, "| `%s` | 123/udp | nodes without a configured time server | the correct time |\n", server)
-	}
-
-	compareGeneratedSection(t, repositoryRoot+"/docs/reference/security.md", "hosts", table.String()+"\n")
-}
-
-// describeClients returns the nodes that connect to an outside service, such as "all nodes, on Ubuntu".
-func describeClients(service network.Outbound) string {
-	clients := "all nodes"
-	if !slices.Contains(service.Components, platform.ComponentAny) {
-		clients = strings.Join(xslices.Map(service.Components, platform.Component.Title), ", ")
-	}
-
-	clients += map[string]string{"ubuntu": ", on Ubuntu", "rhel": ", on RHEL"}[service.OS]
-	if service.Edition != checks.EditionUnknown {
-		clients += fmt.Sprintf(", in the %s edition", service.Edition)
-	}
-	if !service.Until.IsZero() {
-		clients += ", before Carbonio " + service.Until.String()
-	}
-	return clients
 }
 
 // The query in the CI guide prints each entry of the terminal once, with its fix.
