@@ -14,7 +14,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/cli/buildinfo"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/subjects"
@@ -129,33 +128,6 @@ func isExternalSource(source platform.Source) bool {
 	return strings.HasPrefix(source.Address, "https://")
 }
 
-// The reference lists every setting, with its default.
-func TestSettingsPage(t *testing.T) {
-	settings := xslices.Filter(config.AllSettings(assembleSuite(t)), func(s checks.AnySetting) bool { return s.About().Key != "" })
-	checkstest.Golden(t, "../docs/reference/settings.md", "# Settings\n\n"+
-		"This page is generated. [Configuration](../configuration.md) explains how to use these settings, and the\n"+
-		"[sample file](../configuration.sample.yaml) has examples.\n"+settingsTable(settings))
-}
-
-func settingsTable(settings []checks.AnySetting) string {
-	var b strings.Builder
-	b.WriteString("\n| setting | default | range | description |\n|---|---|---|---|\n")
-	for _, s := range settings {
-		info := s.About()
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", info.Key, defaultForTable(info), info.Bounds, info.Doc+citeExternalSources(info))
-	}
-	return b.String()
-}
-
-// citeExternalSources returns a sentence that names the documents behind a default, or "" if the default is our own.
-func citeExternalSources(info checks.SettingInfo) string {
-	sources := xslices.Filter(info.Sources, isExternalSource)
-	if len(sources) == 0 {
-		return ""
-	}
-	return " Source: " + strings.Join(xslices.Map(sources, platform.Source.String), "; ") + "."
-}
-
 // formatDefault returns a duration in the spelling of the configuration, and any other value unchanged.
 func formatDefault(v any) any {
 	if d, ok := v.(platform.Duration); ok {
@@ -169,7 +141,7 @@ func defaultForTable(info checks.SettingInfo) string {
 	raw, err := json.Marshal(formatDefault(info.Default))
 	text := strings.Trim(string(raw), `"`)
 	switch {
-	case err != nil || strings.HasPrefix(text, "{") || text == "null":
+	case err != nil || strings.HasPrefix(text, "{") || text == "null" || text == "":
 		return "none"
 	case len(text) > 40:
 		return "the list in configuration.sample.yaml"

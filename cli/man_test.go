@@ -11,7 +11,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/help"
 )
 
@@ -73,26 +72,30 @@ func manOptionList(c *cobra.Command, known map[string]bool) string {
 
 func TestManSettings(t *testing.T) {
 	var b strings.Builder
-	for _, s := range config.AllSettings(assembleSuite(t)) {
-		info := s.About()
-		if info.Key == "" {
-			continue
+	for _, group := range groupSettings(t, assembleSuite(t)) {
+		b.WriteString(".Ss " + group.title + "\n" + roffProse(cmp.Or(group.caution, group.summary+".")) + ".Bl -tag -width Ds\n")
+		for _, info := range group.settings {
+			b.WriteString(manSetting(info))
 		}
-
-		b.WriteString(".It Sy " + info.Key + "\n" + roffProse(info.Doc))
-		if d := defaultForTable(info); d != "none" && info.Default != "" {
-			b.WriteString(roffProse("Default: " + d + "."))
-		}
-
-		if info.Bounds != "" {
-			b.WriteString(roffProse("Bounds: " + info.Bounds + "."))
-		}
-		if info.Sample != "" {
-			b.WriteString("For example:\n" + roffLiteral(info.Key[strings.LastIndex(info.Key, ".")+1:]+":\n  "+strings.ReplaceAll(info.Sample, "\n", "\n  ")))
-		}
+		b.WriteString(".El\n")
 	}
 
-	compareGeneratedSection(t, "../packaging/carbonio-check.yaml.5", "settings", ".Bl -tag -width Ds\n"+b.String()+".El\n")
+	compareGeneratedSection(t, "../packaging/carbonio-check.yaml.5", "settings", b.String())
+}
+
+func manSetting(info checks.SettingInfo) string {
+	roff := ".It Sy " + info.Key + "\n" + roffProse(info.Doc)
+	if d := defaultForTable(info); d != "none" {
+		roff += roffProse("Default: " + d + ".")
+	}
+
+	if info.Bounds != "" {
+		roff += roffProse("Bounds: " + info.Bounds + ".")
+	}
+	if info.Sample != "" {
+		roff += "For example:\n" + roffLiteral(info.Key[strings.LastIndex(info.Key, ".")+1:]+":\n  "+strings.ReplaceAll(info.Sample, "\n", "\n  "))
+	}
+	return roff
 }
 
 func TestManChecks(t *testing.T) {

@@ -24,29 +24,69 @@ const sampleConfigPath = "../docs/configuration.sample.yaml"
 const sampleConfigHeader = `# This file lists every setting of carbonio-check, with its default value or an example.
 # All settings are commented out, so the file as it is changes nothing. To change a setting,
 # remove the "#" from its lines, and from the line of its section, such as "policy:".
+# A few settings change the behavior even with their default value. Their heading says so.
 `
 
+// A section such as "policy:" may stand only once in the file, and has settings of many groups. So the file has the
+// sections one after the other, and repeats a group's heading in each section that has some of its settings.
 func TestConfigurationSample(t *testing.T) {
-	var sections []string
-	textBySection := map[string]string{}
-	for _, info := range listFileSettings(assembleSuite(t)) {
-		section, key, isNested := strings.Cut(info.Key, ".")
-		if !slices.Contains(sections, section) {
-			sections = append(sections, section)
-			if isNested {
-				textBySection[section] = "\n#" + section + ":\n"
-			}
-		}
+	suite := assembleSuite(t)
+	groups := groupSettings(t, suite)
 
-		if isNested {
-			textBySection[section] += formatSampleSetting(t, "  ", key, info)
-		} else {
-			textBySection[section] += formatSampleSetting(t, "", section, info)
-		}
+	sections := []string{""} // The settings without a section come first.
+	for _, info := range listFileSettings(suite) {
+		sections = appendOnce(sections, sectionOf(info))
 	}
 
-	texts := xslices.Map(sections, func(section string) string { return textBySection[section] })
-	checkstest.Golden(t, sampleConfigPath, sampleConfigHeader+strings.Join(texts, ""))
+	sample := sampleConfigHeader
+	for _, section := range sections {
+		if section != "" {
+			sample += "\n#" + section + ":\n"
+		}
+		for _, group := range groups {
+			sample += formatSampleGroup(t, section, group)
+		}
+	}
+	checkstest.Golden(t, sampleConfigPath, sample)
+}
+
+// sectionOf returns the part of the setting's key before the dot, or "" if it has no dot.
+func sectionOf(info checks.SettingInfo) string {
+	if section, _, isNested := strings.Cut(info.Key, "."); isNested {
+		return section
+	}
+	return ""
+}
+
+// formatSampleGroup returns the group's heading and its settings in one section, or "" if it has none there.
+func formatSampleGroup(t *testing.T, section string, group settingGroup) string {
+	t.Helper()
+	settings := xslices.Filter(group.settings, func(info checks.SettingInfo) bool { return sectionOf(info) == section })
+	if len(settings) == 0 {
+		return ""
+	}
+
+	indent := ""
+	if section != "" {
+		indent = "  "
+	}
+
+	text := "\n" + formatSampleComment(indent, "===== "+group.title+" =====")
+	if group.caution != "" {
+		text += formatSampleComment(indent, group.caution)
+	}
+	for _, info := range settings {
+		text += formatSampleSetting(t, indent, strings.TrimPrefix(info.Key, section+"."), info)
+	}
+	return text
+}
+
+func formatSampleComment(indent, comment string) string {
+	var text string
+	for line := range strings.SplitSeq(catalogue.WrapText(comment, 90), "\n") {
+		text += indent + "# " + line + "\n"
+	}
+	return text
 }
 
 func TestConfigurationSampleChangesNothing(t *testing.T) {
@@ -96,10 +136,7 @@ func formatSampleSetting(t *testing.T, indent, key string, info checks.SettingIn
 		doc += " Example:"
 	}
 
-	text := "\n"
-	for line := range strings.SplitSeq(catalogue.WrapText(doc, 90), "\n") {
-		text += indent + "# " + line + "\n"
-	}
+	text := "\n" + formatSampleComment(indent, doc)
 
 	valueLines := listSampleValueLines(t, info)
 	if valueLines == nil {
