@@ -42,7 +42,8 @@ const (
 	runDirLeft    runDirState = "left" // The cleanup has failed.
 )
 
-// A taskEvent is one line of output of the Ansible callback plugin carbonio.check.progress.
+// A taskEvent is one line of output of the Ansible callback plugin carbonio.check.progress, or a stage that the action
+// plugin announces.
 type taskEvent struct {
 	Host string `json:"host"`
 	Task string `json:"task"`
@@ -53,6 +54,8 @@ type taskEvent struct {
 	SilentSeconds int `json:"silent_seconds"`
 	// RunDir is empty if the task does not affect the run's directory, and "absent" if it did not create it.
 	RunDir runDirState `json:"directory"`
+	// Stage is set in the events of the action plugin, which have only a host besides.
+	Stage string `json:"stage"`
 	// TypedPasswords holds the passwords that the user typed at Ansible's prompts. They come in an event without a host.
 	TypedPasswords []string `json:"typed"`
 }
@@ -116,11 +119,24 @@ func (t hostTracker) recordEvent(event taskEvent, watcher Watcher) {
 		watcher.Began(event.Host)
 	}
 
+	stageWatcher, watchesStages := watcher.(StageWatcher)
+	if event.Stage != "" {
+		if watchesStages {
+			stageWatcher.Entered(event.Host, event.Stage)
+		}
+		return
+	}
+
 	hadEnded := host.hasEnded()
 	host.applyEvent(event)
-	if host.hasEnded() && !hadEnded {
-		watcher.Ended(event.Host)
+	if hadEnded || !host.hasEnded() {
+		return
 	}
+
+	if watchesStages && host.hasFailed() {
+		stageWatcher.Failed(event.Host, event.State == "unreachable")
+	}
+	watcher.Ended(event.Host)
 }
 
 // namesWhere returns the sorted names of the hosts for which matches returns true.

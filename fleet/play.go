@@ -82,6 +82,15 @@ type Watcher interface {
 	Cleaning()
 }
 
+// A StageWatcher is a [Watcher] that also follows each host between Began and Ended.
+type StageWatcher interface {
+	Watcher
+	// Entered is called when a host starts a stage, which is one word such as "login" or "checks".
+	Entered(host, stage string)
+	// Failed is called before Ended if the host has failed. isUnreachable is set if SSH could not connect, or was cut off.
+	Failed(host string, isUnreachable bool)
+}
+
 // Run runs the play in dir, an empty directory that also receives the hosts' result files.
 // No other play may run on this machine at the same time.
 // The failure of a host is part of the outcome. Run returns an error only if no host could start.

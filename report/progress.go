@@ -33,6 +33,7 @@ type Progress struct {
 	total         int
 	ended         int
 	running       []string      // the labels of the running probes, the oldest first
+	notes         []string      // the lines that are still to be written
 	stopRequested chan struct{} // nil while no goroutine is drawing
 	stopped       chan struct{}
 }
@@ -83,6 +84,23 @@ func (p *Progress) Ended(label string) {
 	}
 }
 
+// Relabel changes the label of a running probe, which keeps its place.
+func (p *Progress) Relabel(label, newLabel string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if i := slices.Index(p.running, label); i >= 0 {
+		p.running[i] = newLabel
+	}
+}
+
+// Note writes a line above the live one. It stays on the terminal.
+func (p *Progress) Note(line string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.notes = append(p.notes, line)
+}
+
 // Stop erases the line, and returns once nothing more will be drawn.
 func (p *Progress) Stop() {
 	p.mu.Lock()
@@ -104,8 +122,10 @@ func (p *Progress) drawUntilStopped(stopRequested, stopped chan struct{}) {
 	for {
 		select {
 		case <-ticker.C:
+			p.writeNotes()
 			p.replaceLine(p.currentLine())
 		case <-stopRequested:
+			p.writeNotes()
 			p.replaceLine("")
 			return
 		}
@@ -125,12 +145,31 @@ func (p *Progress) currentLine() string {
 		line += fmt.Sprintf("  %d of %d", p.ended, max(p.total, p.ended+len(p.running)))
 	}
 
-	oldest := p.running[:min(len(p.running), maxProgressLabels)]
-	line += "  waiting for " + terminal.SanitizeLine(strings.Join(oldest, ", "))
-	if others := len(p.running) - len(oldest); others > 0 {
-		line += fmt.Sprintf(" and %d more", others)
+	named := min(len(p.running), maxProgressLabels)
+	for named > 1 && ansi.StringWidth(line+p.describeRunning(named)) >= p.width {
+		named--
 	}
-	return ansi.Truncate(line, p.width-1, "...")
+	return ansi.Truncate(line+p.describeRunning(named), p.width-1, "...")
+}
+
+// describeRunning names the oldest running probes, and counts the others.
+func (p *Progress) describeRunning(named int) string {
+	text := "  waiting for " + terminal.SanitizeLine(strings.Join(p.running[:named], ", "))
+	if others := len(p.running) - named; others > 0 {
+		text += fmt.Sprintf(" and %d more", others)
+	}
+	return text
+}
+
+func (p *Progress) writeNotes() {
+	p.mu.Lock()
+	notes := p.notes
+	p.notes = nil
+	p.mu.Unlock()
+
+	for _, note := range notes {
+		p.replaceLine("  " + terminal.SanitizeLine(note) + "\n")
+	}
 }
 
 // replaceLine overwrites the live line. It ignores errors, because a closed terminal is no reason to stop the run.

@@ -135,6 +135,7 @@ class ActionModule(ActionBase):
         ]
 
         seconds = min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS)
+        self.announce("login")
         (reply,) = self.call_functions("Log in and find the program", seconds, [call])
         self.program, self.directory, *needs_copy = successful_output(reply).splitlines()
         self.directory_state = "present"
@@ -145,6 +146,7 @@ class ActionModule(ActionBase):
     def observe(self):
         self.complete_inventory()
         self.prepare()
+        self.announce("checks")
         # At its deadline the program exits and prints the results so far. Status 130 means that it was interrupted.
         seconds = self.seconds_left()
         call = self.program_call(self.narrow_request(), "observe", f"--deadline={seconds}s")
@@ -154,6 +156,7 @@ class ActionModule(ActionBase):
     def listen(self):
         self.complete_inventory()
         self.prepare()
+        self.announce("ports")
         # The deadline makes the listener release its ports even if nobody stops it.
         deadline = f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s"
         call = self.program_call(self.narrow_request("--listener"), "listen", deadline, self.directory)
@@ -163,6 +166,7 @@ class ActionModule(ActionBase):
         self.finish_step(["stop_listener", self.directory], self.seconds_to_finish())
 
     def benchmark(self):
+        self.announce("benchmark")
         # The request holds only the keys of the measured bucket. The statuses 1 and 3 are verdicts.
         call = self.program_call(self.request, "s3bench", "--output=json")
         self.finish_step(call, self.total_seconds, good_statuses=(0, 1, 3))
@@ -190,7 +194,13 @@ class ActionModule(ActionBase):
             additions["evaluated"] = {host: evaluate_variables(self.task_vars["hostvars"][host], wanted) for host in hosts}
         return additions
 
+    def announce(self, stage):
+        """Tells carbonio-check fleet what the node is doing. Ansible has no callback for the parts of a task."""
+        if "CARBONIO_CHECK_RUN" in os.environ:
+            Display().display(json.dumps({"host": self.task_vars["inventory_hostname"], "stage": stage}), screen_only=True)
+
     def copy_program(self):
+        self.announce("copy")
         packed = pack_once(os.path.expanduser(self.variable("carbonio_check_program")), self.request["run"])
 
         # The rename keeps an incomplete copy from being run. After an error the rest of the input is read,

@@ -60,4 +60,5 @@ def print_event(host, task, state, result):
         "silent_seconds": result.get("silent_seconds", 0),
         "directory": result.get("directory_state", ""),
     }
-    print(json.dumps(event), flush=True)
+    # The line is one write, because another thread prints the stages that the action plugin announces.
+    print(json.dumps(event) + "\n", end="", flush=True)

@@ -81,7 +81,7 @@ func (r *controlNodeRun) observeEarly(ctx context.Context) error {
 
 	// An empty list would select all checks.
 	if checkIDs := slices.Concat(r.earlyIDs, r.certificateCheckIDs()); len(checkIDs) > 0 {
-		r.early, err = r.observe(ctx, checkIDs)
+		r.early, err = r.observe(ctx, checkIDs, nil)
 	}
 	return err
 }
@@ -117,7 +117,12 @@ func (r *controlNodeRun) finish(
 	own.Evaluated = sent.Evaluated
 	own.Excluded = sent.Excluded
 	control.FleetVisits.Set(&r.scope.Inputs, visits)
-	node, err := r.observe(ctx, r.lateIDs)
+
+	// These probes try the nodes that have failed once more, which can take as long as the play.
+	progress, stopProgress := r.env.StartProgress()
+	defer stopProgress()
+
+	node, err := r.observe(ctx, r.lateIDs, progress)
 	if err != nil {
 		return runner.Node{}, err
 	}
@@ -134,13 +139,13 @@ func (r *controlNodeRun) stop() {
 	<-r.earlyDone
 }
 
-func (r *controlNodeRun) observe(ctx context.Context, checkIDs []string) (runner.Node, error) {
+func (r *controlNodeRun) observe(ctx context.Context, checkIDs []string, progress runner.Progress) (runner.Node, error) {
 	selection, err := runner.Select(r.env.Suite, checkIDs)
 	if err != nil {
 		return runner.Node{}, err
 	}
 
-	options := runner.Options{Parallel: r.opts.Parallel, Timeout: r.opts.Timeout, Tool: r.env.Version}
+	options := runner.Options{Parallel: r.opts.Parallel, Timeout: r.opts.Timeout, Tool: r.env.Version, Progress: progress}
 	return runner.ObserveNode(ctx, r.env.Suite, selection, r.scope, r.host, options, r.started), nil
 }
 
