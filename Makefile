@@ -117,7 +117,7 @@ generate: ## rewrite the pages, samples and lists that are generated from the ca
 	$(GO) test ./fixtures/released -run ListOfLaterChecks -update
 	$(GO) test ./subjects -run 'Messages|ProbeKinds|Headlines' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
-	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual -run ManualSamples -update
+	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual ./history -run ManualSamples -update
 
 record: ## record what this version accepts and writes, in fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'

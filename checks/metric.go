@@ -12,6 +12,10 @@ type Metric struct {
 	Name string
 	// Doc describes the metric in one sentence.
 	Doc string
+	// Noise is the largest change, in the metric's unit, that says nothing about a trend.
+	Noise float64
+	// IsHigherBetter is set for a reserve or a speed. Any other value gets worse as it moves away from zero.
+	IsHigherBetter bool
 }
 
 // A Measurement is one value of a metric.

@@ -24,9 +24,9 @@ func newHistoryCommand(suite checks.Suite) *cobra.Command {
 	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "history",
-		Short: "Show earlier runs and trends",
-		Long: `Show the results of earlier runs that used --changes. The output also lists problems that
-come and go, and the trends of measurements such as free disk space and replication lag.
+		Short: "Show what earlier runs found, and what is getting worse",
+		Long: `Show what the earlier runs with --changes have found, and which values have moved, such
+as free disk space and replication lag.
 
 Use --max-age to monitor whether the scheduled runs still take place. The command then
 prints nothing if the last run is recent enough. It exits with status 1 if the last run
@@ -44,7 +44,7 @@ timer keeps its runs in /var/lib/carbonio-check-fleet.`,
 
 	addStateDirFlag(cmd, &stateDir)
 	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "Only check that the last run is no older than `DURATION`")
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "Show every run and every trend")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "Show every run and every value")
 	return cmd
 }
 

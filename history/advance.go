@@ -46,6 +46,8 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		c.hasRun[result.Check] = true
 	}
 
+	next.Found = listSightings(c.listCurrentProblems())
+
 	var overloadChanges, departures []report.Change
 	next.NodeLists, departures = followNodes(r.NodeLists, current)
 	next.Overload, overloadChanges = c.takeOverload(r.Overload)
@@ -86,6 +88,11 @@ type comparison struct {
 }
 
 func (c comparison) isPartialRun() bool { return len(c.run.Asked) > 0 }
+
+func (c comparison) listCurrentProblems() []report.Known {
+	found := xslices.Filter(c.updates, func(update *problemUpdate) bool { return update.current != nil })
+	return xslices.Map(found, func(update *problemUpdate) report.Known { return *update.current })
+}
 
 // apply takes a problem through one transition.
 func (c comparison) apply(update *problemUpdate) {

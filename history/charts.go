@@ -2,9 +2,11 @@ package history
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
@@ -16,49 +18,55 @@ const (
 	curveMargin = 3
 )
 
-// Charts returns a chart for each metric, for the HTML report. Each shows the trends that changed most.
-func Charts(runs []Run) []report.Chart {
-	var charts []report.Chart
-	for _, trends := range splitByMetric(Trends(runs)) {
-		if len(trends[0].Points) < 2 {
-			continue // A single point makes no curve.
-		}
-
-		shown := trends[:min(len(trends), maxTrendsPerMetric)]
-		charts = append(charts, report.Chart{
-			Metric: trends[0].Metric,
-			Curves: xslices.Map(shown, Trend.toCurve),
-			More:   len(trends) - len(shown),
-		})
+// WriteHTML writes the HTML report with the results of the runs, and with charts of the values that have moved.
+// The last run must be that of the report.
+func WriteHTML(w io.Writer, current report.Report, runs []Run, suite checks.Suite) error {
+	if len(runs) < 2 {
+		return report.WriteHTML(w, current)
 	}
-	return charts
+
+	values := followValues(runs, suite)
+	charts := slices.Concat(drawCharts(withCourse(values, gettingWorse)), drawCharts(withCourse(values, otherwiseChanged)))
+	return report.WriteHTMLWithHistory(w, current, newTimeline(runs, values, false), charts)
 }
 
-func (t Trend) toCurve() report.Curve {
+// drawCharts returns a chart for each metric. Each shows the values that changed most.
+func drawCharts(values []followedValue) []report.Chart {
+	return xslices.Map(splitByMetric(values), func(ofMetric []followedValue) report.Chart {
+		shown := ofMetric[:min(len(ofMetric), maxValuesPerMetric)]
+		return report.Chart{
+			Metric:         shown[0].Metric,
+			Title:          shown[0].title,
+			IsGettingWorse: shown[0].course == gettingWorse,
+			Curves:         xslices.Map(shown, followedValue.toCurve),
+			More:           len(ofMetric) - len(shown),
+		}
+	})
+}
+
+func (v followedValue) toCurve() report.Curve {
 	return report.Curve{
 		Width:   curveWidth,
 		Height:  curveHeight,
-		Points:  t.polylinePoints(),
-		Runs:    len(t.Points),
-		Of:      t.describeTarget(),
-		Amounts: t.describeLatestAndRange(t.Values()),
+		Points:  v.polylinePoints(),
+		Runs:    len(v.Points),
+		Of:      v.place,
+		Amounts: strings.TrimSuffix(v.describeAmounts()+"; "+v.describeForecast(), "; "),
 	}
 }
 
-// polylinePoints returns the trend as the points attribute of an SVG polyline, with time on the x axis.
-func (t Trend) polylinePoints() string {
-	values := t.Values()
-	lowest, highest := slices.Min(values), slices.Max(values)
-	if report.FormatAmount(t.Metric, lowest) == report.FormatAmount(t.Metric, highest) {
-		highest = lowest // A difference that is too small to print is drawn as a flat line.
-	}
-	start, end := float64(t.Points[0].At.Unix()), float64(t.newestPoint().At.Unix())
+// polylinePoints returns the points attribute of an SVG polyline, with time on the x axis. The y axis starts at zero.
+func (v followedValue) polylinePoints() string {
+	sizes := v.sizes()
+	largest := slices.Max(sizes)
+	start, end := float64(v.Points[0].At.Unix()), float64(v.newestPoint().At.Unix())
 
-	coordinates := xslices.Map(t.Points, func(point Point) string {
+	coordinates := make([]string, len(sizes))
+	for i, point := range v.Points {
 		x := scaleToPixels(float64(point.At.Unix()), start, end, curveWidth)
-		y := curveHeight - scaleToPixels(point.Value, lowest, highest, curveHeight)
-		return fmt.Sprintf("%.1f,%.1f", x, y)
-	})
+		y := curveHeight - scaleToPixels(sizes[i], 0, largest, curveHeight)
+		coordinates[i] = fmt.Sprintf("%.1f,%.1f", x, y)
+	}
 	return strings.Join(coordinates, " ")
 }
 

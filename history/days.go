@@ -1,12 +1,14 @@
 package history
 
-// This file decides which run stands for a day on which there were many.
+// This file decides which runs stand for a day on which there were many.
 
 import (
 	"time"
 
 	"carbonio-check/runner"
 )
+
+const day = 24 * time.Hour
 
 // findDailyRuns returns the index of the run that stands for each day in UTC, in ascending order.
 //
@@ -26,7 +28,26 @@ func findDailyRuns(runs []Run) []int {
 	return daily
 }
 
-func (r Run) startOfDay() time.Time { return r.Started.Truncate(24 * time.Hour) }
+// findTurns returns the indexes of the runs with which a failure has begun or ended, or has changed its harm. A run is
+// compared with the last of its own kind, because "outages" does not see every failure.
+func findTurns(runs []Run) []int {
+	var turns []int
+	lastFailures := map[bool]severity{} // by OnlyOutages
+	for i, run := range runs {
+		var failure severity
+		if run.severity() >= severityFailed {
+			failure = run.severity()
+		}
+
+		if failure != lastFailures[run.OnlyOutages] {
+			turns = append(turns, i)
+		}
+		lastFailures[run.OnlyOutages] = failure
+	}
+	return turns
+}
+
+func (r Run) startOfDay() time.Time { return r.Started.UTC().Truncate(day) }
 
 // isMoreCompleteThan reports whether r has checked more than the other run. It uses only the summary.
 func (r Run) isMoreCompleteThan(other Run) bool {

@@ -104,13 +104,14 @@ func TestAWrongClockWipesNothing(t *testing.T) {
 }
 
 func TestAForecastReadsOnlyItsDays(t *testing.T) {
-	runs := newRunsEvery(24*time.Hour, 50, firstNight, newCompleteRun)
-	runs = append(runs, newRunsEvery(time.Minute, maxStoredRuns, runs[49].Started, newPartialRun)...)
+	const lastDay = maxStoredTurns + 49
+	runs := newRunsEvery(24*time.Hour, lastDay+1, firstNight, newCompleteRun)
+	runs = append(runs, newRunsEvery(time.Minute, maxStoredRuns, runs[lastDay].Started, newPartialRun)...)
 	_, dir := fillStore(t, runs)
 
 	stored, _, err := ReadDays(dir, nil)
 	require.NoError(t, err)
-	assert.Equal(t, runs[49-growth.MaxDays].Started, stored[0].Started)
+	assert.Equal(t, runs[lastDay-growth.MaxDays-maxStoredTurns].Started, stored[0].Started, "that many files could be turns")
 }
 
 func TestTheSizeLimitTakesTheDaysLast(t *testing.T) {
@@ -161,12 +162,13 @@ func TestHistoryBesideFrequentPartialRuns(t *testing.T) {
 	var screen strings.Builder
 	require.NoError(t, WriteTerminal(&screen, stored, terminal.Terminal{Width: 120}))
 
-	assert.Contains(t, screen.String(), "314 earlier runs not shown")
+	assert.Contains(t, screen.String(), "314 other runs not shown")
 	assert.Equal(t, 12, strings.Count(screen.String(), " 03:00  ready"))
 	assert.Contains(t, screen.String(), "2027-01-10 03:00  passed")
-	assert.Contains(t, screen.String(), "39 % (11 % to 39 %)  /opt")
-	assert.Contains(t, screen.String(), "7  mta1")
+	assert.Contains(t, screen.String(), "/opt: 11 % → 39 % in 28 days")
 	assert.NotContains(t, screen.String(), "/removed")
+
+	assert.Equal(t, []Point{{runs[len(runs)-1].Started, 7}}, lastOf(Trends(stored)[0].Points, 1), "a later run's value is followed too")
 
 	stored, _, err = ReadDays(dir, EvenlySpacedRuns)
 	require.NoError(t, err)
@@ -186,7 +188,7 @@ func TestTrendsNameTheDayOfTheWarning(t *testing.T) {
 
 	stored, _, err := ReadDays(dir, EvenlySpacedRuns)
 	require.NoError(t, err)
-	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "run out on "+firstNight.AddDate(0, 0, 204).Format(time.DateOnly))
+	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "full on "+firstNight.AddDate(0, 0, 204).Format(time.DateOnly))
 }
 
 // BenchmarkFullStore measures what a run with --changes spends on the history of a single server.

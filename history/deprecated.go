@@ -1,11 +1,14 @@
-// This file keeps the names of release 0.3.0 working. Nothing in the project uses them.
+// This file keeps the names of earlier releases working. Nothing in the project uses them.
 
 package history
 
 import (
+	"fmt"
 	"io"
+	"strings"
 	"time"
 
+	"carbonio-check/checks"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
@@ -47,4 +50,16 @@ func (s *Store) Keep(run Run) error { return s.Save(run) }
 // Deprecated: Use [Store.LastComparableRun].
 func (s *Store) Last(r report.Report, machine string) (last Run, damaged []string, err error) {
 	return s.LastComparableRun(r, machine)
+}
+
+// Charts returns a chart for each metric, whether or not its values have moved.
+//
+// Deprecated: Use [WriteHTML].
+func Charts(runs []Run) []report.Chart { return drawCharts(followValues(runs, checks.Suite{})) }
+
+// String returns the run's verdict and counts, padded so that the lines of several runs align.
+func (r Run) String() string {
+	verdict := strings.ReplaceAll(string(r.Verdict), "-", " ")
+	return fmt.Sprintf("%-15s %3d failed  %3d unknown  %3d warnings  %5d passed",
+		verdict, r.Summary.Fail, r.Summary.Unknown, r.Summary.Warn, r.Summary.Pass)
 }

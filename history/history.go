@@ -9,8 +9,8 @@
 // run gives it an event (events.go), and one table decides the next state and what to tell (transitions.go). Then
 // incidents.go leaves out what the reader has heard through another problem of the same incident.
 //
-// [Trends] follows each measured value through the stored runs, for the sparklines of [WriteTerminal] and the
-// curves of [Charts].
+// [WriteTerminal] and [WriteHTML] show what the stored runs have found (timeline.go), and which of the [Trends] of the
+// measured values have really moved (movement.go).
 package history
 
 import (
@@ -41,6 +41,8 @@ type Run struct {
 	Targets remote.Targets `json:"targets,omitempty"`
 	Verdict runner.Verdict `json:"verdict"`
 	Summary report.Summary `json:"summary"`
+	// Found lists the run's own problems, the most serious first. Releases up to 0.8.0 did not store it.
+	Found []news.Sighting `json:"found,omitempty"`
 	// Vanished describes the problems that had gone when the run looked a second time. Nobody was told about them.
 	Vanished []string `json:"vanished,omitempty"`
 	// OnlyOutages is set for a run of "outages". Release 0.6.0 did not store it.

@@ -265,13 +265,11 @@ func TestTrends(t *testing.T) {
 
 	_, falls = trends[1].PredictZero()
 	assert.False(t, falls)
-	assert.Equal(t, "▇▇▆▅▄▄▃▂▁▁                      82 GB (82 GB to 100 GB), expected to run out on 2027-01-20  svc1",
-		strings.Replace(trends[0].formatLine(false), "█", "▇", 1))
 
 	var page strings.Builder
 	require.NoError(t, report.WriteHTMLWithTrends(&page, report.Report{}, Charts(runs)))
 	assert.Contains(t, page.String(), `points="3.0,3.0 29.0,`)
-	assert.Contains(t, page.String(), `237.0,37.0"/></svg> svc1, <b>82 GB (82 GB to 100 GB), expected to run out on 2027-01-20</b>`)
+	assert.Contains(t, page.String(), `237.0,9.1"/></svg> <span><b>100 GB → 82 GB in 9 days; at this rate, full on 2027-01-20</b>`)
 	assert.Empty(t, Charts(runs[:1]), "one run gives no trend")
 
 	runs[9].Nodes = []string{"svc1.example.com"} // The node now reports its full name.

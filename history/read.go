@@ -75,11 +75,11 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 func ReadDays(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
 	maxFiles := math.MaxInt
 	if readInFull == nil {
-		maxFiles = maxStoredRuns + growth.MaxDays + 1
+		maxFiles = maxStoredRuns + maxStoredTurns + growth.MaxDays + 1
 	}
 
 	return readRuns(dir, maxFiles, func(summaries []Run) []bool {
-		if len(summaries) <= maxSparklinePoints {
+		if len(summaries) <= maxStripMarks {
 			return slices.Repeat([]bool{true}, len(summaries))
 		}
 
@@ -164,11 +164,11 @@ func ignoreMissingDir(err error) error {
 type RunFilter func(newer, total int) bool
 
 // NewestRuns is the [RunFilter] that selects as many of the newest runs as a sparkline has points.
-func NewestRuns(newer, _ int) bool { return newer < maxSparklinePoints }
+func NewestRuns(newer, _ int) bool { return newer < maxStripMarks }
 
 // EvenlySpacedRuns is the [RunFilter] that selects up to 60 runs, including the newest, spread over the whole history.
 func EvenlySpacedRuns(newer, total int) bool {
-	stride := 1 + (total-1)/(2*maxSparklinePoints)
+	stride := 1 + (total-1)/(2*maxStripMarks)
 	return newer%stride == 0
 }
 
@@ -209,6 +209,9 @@ func decodeRunSummary(input io.Reader) (Run, error) {
 		"verdict":  &run.Verdict,
 		"summary":  &run.Summary,
 		"vanished": &run.Vanished,
+		"found":    &run.Found,
+
+		"only_outages": &run.OnlyOutages,
 	}
 
 	decoder := json.NewDecoder(input)
@@ -277,5 +280,7 @@ func decodeRunV1(content []byte) (Run, error) {
 			problem.Flapping = false
 		}
 	}
+
+	run.recoverSightings()
 	return run, err
 }

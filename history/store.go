@@ -30,6 +30,9 @@ const (
 	// maxStoredDays is how many days before those runs keep one run each. Days are counted, and not compared with the
 	// clock, so that a wrong clock cannot wipe the history.
 	maxStoredDays = 400
+	// maxStoredTurns is how many of the older runs also stay because a failure began or ended with them. Otherwise a day
+	// with a short outage would look healthy. A problem that comes and goes displaces only earlier turns, and no day.
+	maxStoredTurns = 100
 	// maxStoreBytes limits the total size of the run files.
 	maxStoreBytes = 64 << 20
 )
@@ -247,7 +250,7 @@ func (r Run) withRenames(renames report.NodeRenames) Run {
 }
 
 // Save adds the run to the store atomically, and removes older runs if the store exceeds its limits.
-// One run of each day stays longest.
+// One run of each day stays longest, and so do the runs with which a failure began or ended.
 func (s *Store) Save(run Run) error {
 	names, err := s.add(run)
 	if err != nil {
@@ -320,19 +323,13 @@ func (s *Store) writeRunFile(name string, run Run) error {
 	return s.dir.Sync()
 }
 
-// pruneByCount applies maxStoredRuns and maxStoredDays to the run files, and returns the names of those that stay.
+// pruneByCount applies maxStoredRuns, maxStoredDays and maxStoredTurns to the run files, and returns the names of those
+// that stay.
 func (s *Store) pruneByCount(names []string) ([]string, error) {
 	firstRecent := max(0, len(names)-maxStoredRuns)
-	older, recent := slices.Clone(names[:firstRecent]), names[firstRecent:]
+	spare := s.listSpareFiles(names[:firstRecent])
 
-	// Earlier saves have left one of the older runs for each day, so only the last two can be of the same day.
-	// A few more are read in case a save was killed.
-	const filesToRead = 5
-	spare := s.listSpareFiles(older[max(0, len(older)-filesToRead):])
-	older = slices.DeleteFunc(older, func(name string) bool { return slices.Contains(spare, name) })
-
-	firstDay := max(0, len(older)-maxStoredDays)
-	return slices.Concat(older[firstDay:], recent), s.removeFiles(slices.Concat(spare, older[:firstDay]))
+	return xslices.Filter(names, func(name string) bool { return !slices.Contains(spare, name) }), s.removeFiles(spare)
 }
 
 // pruneBySize removes run files until the rest are within maxStoreBytes: first the spare ones, and then the oldest days.
@@ -364,15 +361,15 @@ func (s *Store) pruneBySize(names []string) error {
 	return s.removeFiles(excess)
 }
 
-// listSpareFiles returns those of the run files that are unreadable or do not stand for a day, the oldest first.
+// listSpareFiles returns the run files that are unreadable, or are among neither the days nor the turns to keep, the oldest first.
 func (s *Store) listSpareFiles(names []string) []string {
 	runs, readable, _ := readSummaries(s.dir, names)
 
-	isDaily := map[string]bool{}
-	for _, i := range findDailyRuns(runs) {
-		isDaily[readable[i]] = true
+	isKept := map[string]bool{}
+	for _, i := range slices.Concat(lastOf(findDailyRuns(runs), maxStoredDays), lastOf(findTurns(runs), maxStoredTurns)) {
+		isKept[readable[i]] = true
 	}
-	return xslices.Filter(names, func(name string) bool { return !isDaily[name] })
+	return xslices.Filter(names, func(name string) bool { return !isKept[name] })
 }
 
 func (s *Store) removeFiles(names []string) error {

@@ -3,83 +3,109 @@ package history
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/timeline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
 
-const (
-	// maxListedRuns is how many runs are listed, unless the output is verbose.
-	maxListedRuns = 14
-	// maxSparklinePoints is how many of a trend's newest values its sparkline shows.
-	maxSparklinePoints = 30
-
-	runTimeFormat = "2006-01-02 15:04"
-)
-
-// WriteTerminal writes the list of runs, the flapping and vanished problems, and the trends. There must be at least one run.
+// WriteTerminal writes the results of the runs, the problems that did not last, and the values that have moved.
+// There must be at least one run.
 func WriteTerminal(w io.Writer, runs []Run, term terminal.Terminal) error {
 	return WriteTerminalWithSuite(w, runs, term, checks.Suite{})
 }
 
-// WriteTerminalWithSuite is like [WriteTerminal], but describes the suite's metrics in words.
+// WriteTerminalWithSuite is like [WriteTerminal], but describes the suite's metrics in words, and knows which of them are
+// getting worse.
 func WriteTerminalWithSuite(w io.Writer, runs []Run, term terminal.Terminal, suite checks.Suite) error {
-	canvas := terminal.NewCanvas(term)
-	drawRunList(canvas, runs, term)
-	drawFlappingProblems(canvas, runs[len(runs)-1].Problems)
-	drawVanishedProblems(canvas, runs, term)
-	drawTrends(canvas, Trends(runs), term, suite)
+	values := followValues(runs, suite)
+	past := newTimeline(runs, values, term.Verbose)
 
-	_, err := w.Write(canvas.Bytes())
+	page := terminalPage{Canvas: terminal.NewCanvas(term), term: term}
+	page.drawStrip(past)
+	page.drawRuns(past)
+	page.drawFlappingProblems(runs[len(runs)-1].Problems)
+	page.drawVanishedProblems(runs)
+	page.drawValues("GETTING WORSE", withCourse(values, gettingWorse))
+	page.drawValues("OTHER CHANGES", withCourse(values, otherwiseChanged))
+	if term.Verbose {
+		page.drawValues("STEADY", withCourse(values, steady))
+	}
+
+	page.WriteNewline()
+	page.WriteParagraph(0, 0, terminal.Span{Text: past.Conclusion, Style: terminal.StyleBold})
+
+	_, err := w.Write(page.Bytes())
 	return err
 }
 
-func drawTitle(canvas *terminal.Canvas, title string) {
-	canvas.WriteParagraph(0, 0, terminal.Span{Text: title, Style: terminal.StyleBold})
+type terminalPage struct {
+	*terminal.Canvas
+	term terminal.Terminal
 }
 
-func drawRunList(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
-	drawTitle(canvas, "RUNS")
+func (p terminalPage) drawTitle(title string) {
+	p.WriteNewline()
+	p.WriteParagraph(0, 0, terminal.Span{Text: title, Style: terminal.StyleBold})
+}
 
-	if total := len(runs); total > maxListedRuns && !term.Verbose {
-		runs = selectRunsToList(runs)
-		omitted := total - len(runs)
-		hint := fmt.Sprintf("%s not shown (use --verbose)", english.Count(omitted, "earlier run"))
-		canvas.WriteParagraph(2, 4, terminal.Span{Text: hint, Style: terminal.StyleDim})
+func (p terminalPage) drawHint(indent int, hint string) {
+	p.WriteParagraph(indent, indent, terminal.Span{Text: hint, Style: terminal.StyleDim})
+}
+
+func (p terminalPage) drawStrip(past timeline.Timeline) {
+	spans := []terminal.Span{{Text: past.From() + " "}}
+	for _, mark := range past.Strip {
+		spans = append(spans, report.StatusSymbol(mark.Status))
+	}
+	spans = append(spans, terminal.Span{Text: " " + past.To()})
+
+	p.WriteLine(0, spans...)
+	p.drawHint(0, "each "+past.Unit+":  ✓ passed  ! warning  ✗ failed  ? unknown  – not checked")
+}
+
+func (p terminalPage) drawRuns(past timeline.Timeline) {
+	hint := "times are in UTC"
+	if past.Omitted > 0 {
+		hint += "; " + english.Count(past.Omitted, "other run") + " not shown (use --verbose)"
+	}
+	p.drawTitle("RUNS")
+	p.drawHint(2, hint)
+
+	resultWidth := 0
+	for _, line := range past.Lines {
+		resultWidth = max(resultWidth, len(line.Result))
 	}
 
-	for _, run := range runs {
-		canvas.WriteLine(2, terminal.Span{Text: run.Started.UTC().Format(runTimeFormat) + "  " + run.String()})
+	for _, line := range past.Lines {
+		symbol, lead := report.StatusSymbol(line.Status), fmt.Sprintf(" %s  %-*s  ", line.Time, resultWidth, line.Result)
+		column := 2 + p.TextWidth(symbol.Text+lead)
+		p.WriteParagraph(2, column, symbol, terminal.Span{Text: lead + p.fitProblems(line.Problems, p.Width()-column)})
 	}
 }
 
-// selectRunsToList returns one run of each of the last days, and the newest run.
-func selectRunsToList(runs []Run) []Run {
-	indexes := slices.Compact(append(findDailyRuns(runs), len(runs)-1))
-	return xslices.Map(indexes[max(0, len(indexes)-maxListedRuns):], func(i int) Run { return runs[i] })
+// fitProblems names as many problems as fit the width, but at least one, and counts the rest. Verbose output names all.
+func (p terminalPage) fitProblems(problems []string, width int) string {
+	text := strings.Join(problems, "; ")
+	for named := len(problems) - 1; named > 0 && !p.term.Verbose && p.TextWidth(text) > width; named-- {
+		text = strings.Join(problems[:named], "; ") + fmt.Sprintf("; %d more", len(problems)-named)
+	}
+	return text
 }
 
-// String returns the run's verdict and counts, padded so that the lines of several runs align.
-func (r Run) String() string {
-	verdict := strings.ReplaceAll(string(r.Verdict), "-", " ")
-	return fmt.Sprintf("%-15s %3d failed  %3d unknown  %3d warnings  %5d passed",
-		verdict, r.Summary.Fail, r.Summary.Unknown, r.Summary.Warn, r.Summary.Pass)
-}
-
-func drawFlappingProblems(canvas *terminal.Canvas, problems []Problem) {
+func (p terminalPage) drawFlappingProblems(problems []Problem) {
 	flapping := xslices.Filter(problems, func(problem Problem) bool { return problem.Flapping })
 	if len(flapping) == 0 {
 		return
 	}
 
-	canvas.WriteNewline()
-	drawTitle(canvas, "FLAPPING")
+	p.drawTitle("FLAPPING")
 	for _, problem := range flapping {
-		canvas.WriteParagraph(2, 4,
+		p.WriteParagraph(2, 4,
 			terminal.Span{Text: problem.Check, Style: terminal.StyleBold},
 			terminal.Span{Text: "  " + problem.Past + "  " + problem.Message},
 		)
@@ -87,7 +113,7 @@ func drawFlappingProblems(canvas *terminal.Canvas, problems []Problem) {
 }
 
 // drawVanishedProblems draws the latest problems that a second look has not found again.
-func drawVanishedProblems(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
+func (p terminalPage) drawVanishedProblems(runs []Run) {
 	var lines []string
 	for _, run := range runs {
 		for _, problem := range run.Vanished {
@@ -97,61 +123,64 @@ func drawVanishedProblems(canvas *terminal.Canvas, runs []Run, term terminal.Ter
 	if len(lines) == 0 {
 		return
 	}
-	if !term.Verbose {
-		lines = lines[max(0, len(lines)-maxListedRuns):]
+	if !p.term.Verbose {
+		lines = lastOf(lines, maxListedRuns)
 	}
 
-	canvas.WriteNewline()
-	drawTitle(canvas, "GONE AT THE SECOND LOOK")
+	p.drawTitle("BRIEF FAILURES THAT CAUSED NO ALERT")
 	for _, line := range lines {
-		canvas.WriteParagraph(2, 4, terminal.Span{Text: line})
+		p.WriteParagraph(2, 4, terminal.Span{Text: line})
 	}
 }
 
-// drawTrends draws the trends of each metric. Unless the output is verbose, it draws only those that changed most.
-func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal, suite checks.Suite) {
-	if len(trends) == 0 {
+// drawValues draws the values of each metric. Unless the output is verbose, it draws only those that changed most.
+func (p terminalPage) drawValues(title string, values []followedValue) {
+	if len(values) == 0 {
 		return
 	}
 
-	canvas.WriteNewline()
-	drawTitle(canvas, "TRENDS")
-	for _, metricTrends := range splitByMetric(trends) {
-		canvas.WriteParagraph(2, 2, terminal.Span{Text: describeMetric(suite, metricTrends[0].Metric)})
+	p.drawTitle(title)
+	for _, ofMetric := range splitByMetric(values) {
+		p.WriteParagraph(2, 2, terminal.Span{Text: ofMetric[0].title})
 
-		for i, trend := range metricTrends {
-			if i == maxTrendsPerMetric && !term.Verbose {
-				hint := fmt.Sprintf("%d more with smaller changes (use --verbose)", len(metricTrends)-i)
-				canvas.WriteParagraph(4, 4, terminal.Span{Text: hint, Style: terminal.StyleDim})
+		for i, value := range ofMetric {
+			if i == maxValuesPerMetric && !p.term.Verbose {
+				p.drawHint(4, fmt.Sprintf("%d more with smaller changes (use --verbose)", len(ofMetric)-i))
 				break
 			}
-			canvas.WriteLine(4, terminal.Span{Text: trend.formatLine(term.ASCII)})
+			p.drawValue(value)
 		}
 	}
 }
 
-// describeMetric returns the subject of a metric and the first sentence of its description. It returns the name of a
-// metric that the suite does not have, such as one that a later release has stored.
-func describeMetric(suite checks.Suite, name string) string {
-	for _, check := range suite.Checks() {
-		for _, metric := range check.Metrics {
-			if metric.Name == name {
-				sentence, _, _ := strings.Cut(metric.Doc, ". ")
-				return suite.Module(check).Name + ": " + strings.TrimSuffix(sentence, ".")
-			}
-		}
+// drawValue draws a value's numbers. One that has moved gets a sparkline, whose scale starts at zero.
+func (p terminalPage) drawValue(value followedValue) {
+	text := value.describeAmounts()
+	if value.place != "" {
+		text = value.place + ": " + text
 	}
-	return name
+	if value.course == steady {
+		p.WriteParagraph(4, 6, terminal.Span{Text: text})
+		return
+	}
+
+	sparkline := terminal.Sparkline(spreadEvenly(value.sizes(), maxStripMarks), p.term.ASCII)
+	column := 4 + p.TextWidth(sparkline) + 2
+	p.WriteParagraph(4, column, terminal.Span{Text: sparkline, Style: terminal.StyleCyan}, terminal.Span{Text: "  " + text})
+	if forecast := value.describeForecast(); forecast != "" {
+		p.WriteParagraph(column, column, terminal.Span{Text: forecast, Style: terminal.StyleYellow})
+	}
 }
 
-// formatLine returns the trend as one line, with its sparkline, its newest value and range, and its target.
-func (t Trend) formatLine(ascii bool) string {
-	values := t.Values()
-	values = values[max(0, len(values)-maxSparklinePoints):]
+// spreadEvenly returns up to count of the values, including the first and the last.
+func spreadEvenly(values []float64, count int) []float64 {
+	if len(values) <= count {
+		return values
+	}
 
-	lowest := slices.Min(values)
-	aboveLowest := xslices.Map(values, func(value float64) float64 { return value - lowest })
-
-	return fmt.Sprintf("%-*s  %s  %s",
-		maxSparklinePoints, terminal.Sparkline(aboveLowest, ascii), t.describeLatestAndRange(values), t.describeTarget())
+	picked := make([]float64, count)
+	for i := range picked {
+		picked[i] = values[i*(len(values)-1)/(count-1)]
+	}
+	return picked
 }

@@ -2,19 +2,11 @@ package history
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"carbonio-check/internal/model/growth"
-	"carbonio-check/internal/x/xslices"
-	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
-
-// maxTrendsPerMetric is how many trends of one metric are shown, unless the output is verbose.
-const maxTrendsPerMetric = 4
 
 // A Trend holds the values of one metric for one target and probing node, from the oldest run to the newest.
 type Trend struct {
@@ -98,19 +90,6 @@ func compareTrends(a, b Trend) int {
 	)
 }
 
-// splitByMetric returns the sorted trends as one slice for each metric.
-func splitByMetric(trends []Trend) [][]Trend {
-	var byMetric [][]Trend
-	for _, trend := range trends {
-		if last := len(byMetric) - 1; last >= 0 && byMetric[last][0].Metric == trend.Metric {
-			byMetric[last] = append(byMetric[last], trend)
-		} else {
-			byMetric = append(byMetric, []Trend{trend})
-		}
-	}
-	return byMetric
-}
-
 // Values returns the value of each point, the oldest first.
 func (t Trend) Values() []float64 {
 	values := make([]float64, len(t.Points))
@@ -181,44 +160,4 @@ func (t Trend) fitLine() (slope, intercept float64) {
 	n := float64(len(t.Points))
 	slope = (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX)
 	return slope, (sumY - slope*sumX) / n
-}
-
-// describeLatestAndRange returns the newest value and the range of the given values. For a falling byte count, such as
-// free disk space, it adds the date when zero will be reached. Replication lags get no such date.
-func (t Trend) describeLatestAndRange(values []float64) string {
-	text := report.FormatAmount(t.Metric, t.Last())
-
-	lowest := report.FormatAmount(t.Metric, slices.Min(values))
-	highest := report.FormatAmount(t.Metric, slices.Max(values))
-	if highest != lowest {
-		text += fmt.Sprintf(" (%s to %s)", lowest, highest)
-	}
-
-	if usedUp, ok := t.predictRunningOut(); ok {
-		text += ", expected to run out on " + usedUp.UTC().Format(time.DateOnly)
-	}
-	return text
-}
-
-// predictRunningOut returns when a capacity will be used up. If storage.space names a day, it returns the same.
-func (t Trend) predictRunningOut() (time.Time, bool) {
-	if t.Metric == growth.Metric {
-		samples := xslices.Map(t.Points, func(p Point) growth.Sample { return growth.Sample{At: p.At, FreeBytes: p.Value} })
-		if forecast, isRunningOut := growth.Predict(samples); isRunningOut {
-			return forecast.Full, true
-		}
-	}
-
-	if isCapacity := strings.HasSuffix(t.Metric, "_bytes") && !strings.Contains(t.Metric, "lag"); !isCapacity {
-		return time.Time{}, false
-	}
-	return t.PredictZero()
-}
-
-// describeTarget returns the trend's target, followed by the node that measured it if the two differ.
-func (t Trend) describeTarget() string {
-	if t.Target == t.Vantage {
-		return t.Target
-	}
-	return strings.TrimSuffix(strings.TrimSpace(t.Target+" from "+t.Vantage), " from")
 }

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/timeline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/browser"
@@ -42,7 +43,7 @@ var htmlFuncs = template.FuncMap{
 	"restartPlan":           describeRestartPlan,
 	"serviceName":           cluster.DisplayName,
 	"stateSymbol":           func(state subjectState) string { return state.symbol().Text },
-	"statusSymbol":          func(status checks.Status) string { return statusSymbol(status).Text },
+	"statusSymbol":          func(status checks.Status) string { return StatusSymbol(status).Text },
 	"verdictClass":          verdictCSSClass,
 	"verdictHeadline":       verdictHeadline,
 	"verdictQualifier":      partialRunSuffix,
@@ -54,14 +55,23 @@ func WriteHTML(w io.Writer, report Report) error { return WriteHTMLWithTrends(w,
 
 // WriteHTMLWithTrends is like [WriteHTML], and adds charts of the values that earlier runs measured.
 func WriteHTMLWithTrends(w io.Writer, report Report, trends []Chart) error {
-	return htmlTemplate().Execute(w, newHTMLPage(report, trends))
+	return WriteHTMLWithHistory(w, report, timeline.Timeline{}, trends)
+}
+
+// WriteHTMLWithHistory is like [WriteHTMLWithTrends], and adds what the earlier runs have found.
+func WriteHTMLWithHistory(w io.Writer, report Report, past timeline.Timeline, trends []Chart) error {
+	page := newHTMLPage(report)
+	page.Past, page.Trends = past, trends
+	return htmlTemplate().Execute(w, page)
 }
 
 // A Chart shows how one metric has developed over several runs.
 type Chart struct {
-	Metric string
-	Curves []Curve
-	More   int // the number of further curves, omitted because they changed less than those shown
+	Metric         string
+	Title          string // the metric in words; without it, the page shows the metric's name
+	IsGettingWorse bool
+	Curves         []Curve
+	More           int // the number of further curves, omitted because they changed less than those shown
 }
 
 // A Curve shows the values of a metric for one target.
@@ -70,7 +80,7 @@ type Curve struct {
 	Points        string // the points attribute of an SVG polyline
 	Runs          int    // the number of runs that measured a value
 	Of            string // a label that names the measured target and the probing node
-	Amounts       string // the latest value and the range, in words
+	Amounts       string // the values, in words
 }
 
 // An htmlPage is the data for the templates in the directory html. They use its exported fields and methods,
@@ -80,6 +90,7 @@ type htmlPage struct {
 	*nodeAndPathIndex
 	describer
 
+	Past                timeline.Timeline
 	Trends              []Chart
 	Subjects            []*resultTotals
 	WaivedOutages       []string
@@ -99,12 +110,11 @@ type htmlSection struct {
 	Items   []htmlListItem
 }
 
-func newHTMLPage(report Report, trends []Chart) *htmlPage {
+func newHTMLPage(report Report) *htmlPage {
 	page := &htmlPage{
 		Report:           report,
 		nodeAndPathIndex: newNodeAndPathIndex(report),
 		describer:        newDescriber(report),
-		Trends:           trends,
 		healthByNode:     map[string]*nodeHealth{},
 	}
 	page.automator = report.recommendedAutomator()

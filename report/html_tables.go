@@ -132,7 +132,7 @@ func (p *htmlPage) PathCell(from, to Node) tableCell {
 		milliseconds := checks.FormatNumber(1000*path.rttSeconds, 2)
 		return tableCell{measurementCSSClass(path.worstStatus, rttMetric, path.rttSeconds), milliseconds}
 	case path.worstStatus == checks.Pass:
-		return tableCell{"h0", statusSymbol(checks.Pass).Text}
+		return tableCell{"h0", StatusSymbol(checks.Pass).Text}
 	}
 	return tableCell{"soft", "?"}
 }

@@ -413,7 +413,7 @@ func TestNodeStates(t *testing.T) {
 			Run:      newRun("a", "b"),
 			Platform: Platform{Nodes: []Node{{Name: a}, {Name: b}}},
 			Findings: []Result{test.Result},
-		}, nil)
+		})
 
 		assert.Equal(t, []nodeState{test.a, test.b}, []nodeState{page.HealthOf(a).State(), page.HealthOf(b).State()},
 			name)
@@ -435,12 +435,12 @@ func TestALargePlatformIsDrawnWorstFirst(t *testing.T) {
 		}
 	}
 
-	tier := newHTMLPage(report, nil).DrawnTiers()[0]
+	tier := newHTMLPage(report).DrawnTiers()[0]
 	assert.Equal(t, []string{"n90"}, tier.Boxes[0].Nodes)
 	assert.Equal(t, 100-maxBoxesPerTier, tier.OmittedNodes)
 
 	report.Findings = report.Findings[:1]
-	rest := newHTMLPage(report, nil).DrawnTiers()[0].Boxes[1]
+	rest := newHTMLPage(report).DrawnTiers()[0].Boxes[1]
 	assert.Len(t, rest.Nodes, 99)
 	assert.Equal(t, nodeStateNotCounted, rest.State(), "a node that was not observed is not green")
 }

@@ -21,7 +21,7 @@ func TestManualExplainsVerdictsAndHeadings(t *testing.T) {
 	terms := slices.Concat(
 		findInFiles(t, `(?:drawHeading|boldSpan)\("([A-Z ]{2,})"`, "*.go"),
 		findInFiles(t, `<h[23]>([\w ]+)</h`, "html/*.html"),
-		findInFiles(t, `drawTitle\(canvas, "(.+?)"`, "../history/*.go"),
+		findInFiles(t, `draw(?:Title|Values)\("(.+?)"`, "../history/*.go"),
 		findInFiles(t, `(?:Headline:|headline :?=) "(.+?)"`, "../s3bench/conclusion.go"),
 	)
 	for _, verdict := range findInFiles(t, ` Verdict = "(.+?)"`, "../runner/*.go") {

@@ -76,7 +76,7 @@ func (w *markdownWriter) writeServices(report Report) {
 		w.WriteString("\n| service | state | evidence |\n|---|---|---|\n")
 	}
 	for _, service := range report.Services {
-		state := statusSymbol(service.Status()).Text + " " + service.StateWords()
+		state := StatusSymbol(service.Status()).Text + " " + service.StateWords()
 		w.writeTableRow(service.Title(), state, report.overview().explainService(service))
 	}
 }

@@ -41,9 +41,9 @@ func (s subjectState) symbol() terminal.Span {
 	case stateAffected:
 		return terminal.Span{Text: affectedSymbol, Style: terminal.StyleYellow}
 	case stateWaived, statePartlyChecked:
-		return statusSymbol(checks.Skip)
+		return StatusSymbol(checks.Skip)
 	}
-	return statusSymbol(checks.Status(s))
+	return StatusSymbol(checks.Status(s))
 }
 
 // A resultTotals sums up the results of one subject or one check, from all nodes.

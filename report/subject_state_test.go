@@ -129,7 +129,7 @@ func TestClusterTableDoesNotContradictTheFindings(t *testing.T) {
 		fixture := scenario{run: newRun("svc1")}
 		fixture.add(foldedUnderPing(status, "kafka.tolerance", "kafka"))
 
-		page := newHTMLPage(fixture.report(Options{}), nil)
+		page := newHTMLPage(fixture.report(Options{}))
 		assert.Equal(t, want, page.ToleranceCell(Cluster{Check: "kafka.tolerance", Spare: 1}).Text)
 	}
 }

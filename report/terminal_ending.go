@@ -180,7 +180,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 
 	accepted := p.describeWaivedOutages(report.overview().waivedOutages)
 	for _, outage := range accepted[:min(len(accepted), maxAcceptedOutages)] {
-		p.drawMarked(len("  x "), outage, spaced(spaced(statusSymbol(checks.Fail))))
+		p.drawMarked(len("  x "), outage, spaced(spaced(StatusSymbol(checks.Fail))))
 	}
 	if len(report.Services) > 0 && (e.shown > 0 || !p.term.Brief) {
 		p.WriteNewline()
@@ -293,7 +293,7 @@ func (p *terminalPage) drawStartHere(e ending) {
 	p.WriteParagraph(0, 2, title...)
 
 	for _, entry := range listed {
-		p.drawMarked(headlineIndent, p.summarizeEntry(entry), numberSpan(entry), spaced(statusSymbol(entry.status)))
+		p.drawMarked(headlineIndent, p.summarizeEntry(entry), numberSpan(entry), spaced(StatusSymbol(entry.status)))
 		if entry == e.urgent[0] && e.showsAdvice {
 			p.drawFirstFix(entry, e.showsCommands)
 		}

@@ -147,7 +147,7 @@ func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
 
 		maxNames := p.limit(maxNamesInList)
 		sentence := p.sentence(line, maxNames)
-		spans := []terminal.Span{statusSymbol(entry.status), headlineSpan(" " + sentence + p.witnessSuffix(line, maxNames))}
+		spans := []terminal.Span{StatusSymbol(entry.status), headlineSpan(" " + sentence + p.witnessSuffix(line, maxNames))}
 		if i == 0 || line.check != entry.lines[i-1].check {
 			spans = append(spans, checkSpan(sentence, line.check))
 		}
@@ -171,7 +171,7 @@ func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
 
 // drawUndecidedChecks draws the heading of several checks that are unknown for the same reason. A verbose page lists them.
 func (p *terminalPage) drawUndecidedChecks(entry *problemEntry) {
-	p.WriteParagraph(0, headlineIndent, numberSpan(entry), spaced(statusSymbol(entry.status)), boldSpan(" "+p.summarizeEntry(entry)))
+	p.WriteParagraph(0, headlineIndent, numberSpan(entry), spaced(StatusSymbol(entry.status)), boldSpan(" "+p.summarizeEntry(entry)))
 	if !p.isVerbose {
 		return
 	}
@@ -207,7 +207,7 @@ func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
 
 // drawDimLine draws a problem that needs no attention of its own.
 func (p *terminalPage) drawDimLine(status checks.Status, line *entryLine) {
-	p.WriteParagraph(entryIndent, headlineIndent, statusSymbol(status), dimSpan(" "+withCheckTag(p.lineText(line), line.check)))
+	p.WriteParagraph(entryIndent, headlineIndent, StatusSymbol(status), dimSpan(" "+withCheckTag(p.lineText(line), line.check)))
 }
 
 func (p *terminalPage) lineText(line *entryLine) string {

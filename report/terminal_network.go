@@ -56,7 +56,7 @@ func paddingSpan(width int) terminal.Span { return plainSpan(fmt.Sprintf("%*s", 
 // networkPathSymbol returns the symbol for the status of a network path. A nil path means that it was not checked.
 func networkPathSymbol(path *networkPathSummary) terminal.Span {
 	if path == nil {
-		return statusSymbol(checks.Skip)
+		return StatusSymbol(checks.Skip)
 	}
-	return statusSymbol(path.worstStatus)
+	return StatusSymbol(path.worstStatus)
 }

@@ -103,8 +103,8 @@ func commandSpan(text string) terminal.Span {
 	return terminal.Span{Text: text, Style: terminal.StyleCyan, Whole: true}
 }
 
-// statusSymbol returns the symbol of a status, in its colour.
-func statusSymbol(status checks.Status) terminal.Span {
+// StatusSymbol returns the symbol of a status, in its colour.
+func StatusSymbol(status checks.Status) terminal.Span {
 	switch status {
 	case checks.Pass:
 		return terminal.Span{Text: "✓", Style: terminal.StyleGreen}

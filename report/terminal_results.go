@@ -68,7 +68,7 @@ func (p *terminalPage) arrangePasses(report Report, passes []*Result) []passLine
 func (p *terminalPage) drawPasses(lines []passLine) {
 	for _, line := range lines {
 		pass, text := line.first(), p.describePass(line, p.limit(maxSimilarPasses-1))
-		p.WriteParagraph(2, 4, statusSymbol(checks.Pass), plainSpan(" "+text), checkSpan(text, pass.Check))
+		p.WriteParagraph(2, 4, StatusSymbol(checks.Pass), plainSpan(" "+text), checkSpan(text, pass.Check))
 
 		if pass.hasRequestedEvidence || p.isVerbose && p.isNamed(pass.Check) {
 			p.drawRows(entryIndent, allEvidenceRows(withoutRepeatedValues(line.sharedEvidence(), text)))
@@ -91,7 +91,7 @@ func (p *terminalPage) drawSkippedChecks(report Report) {
 	reasons := findMostTellingSkips(report)
 	for _, alike := range groupBy(skipped, func(check *resultTotals) string { return reasons[check.Name].Message }) {
 		ids := strings.Join(xslices.Map(alike, func(check *resultTotals) string { return check.Name }), ", ")
-		p.WriteParagraph(2, 4, statusSymbol(checks.Skip), dimSpan(" skipped: "+reasons[alike[0].Name].Message+" ["+ids+"]"))
+		p.WriteParagraph(2, 4, StatusSymbol(checks.Skip), dimSpan(" skipped: "+reasons[alike[0].Name].Message+" ["+ids+"]"))
 	}
 }
 

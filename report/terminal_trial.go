@@ -42,7 +42,7 @@ func writeTrial(w io.Writer, report Report, term terminal.Terminal) error {
 	for _, section := range report.overview().sections {
 		page.drawHeading(strings.ToUpper(section.title))
 		for _, entry := range section.entries {
-			page.drawMarked(headlineIndent, page.summarizeEntry(entry), numberSpan(entry), spaced(statusSymbol(entry.status)))
+			page.drawMarked(headlineIndent, page.summarizeEntry(entry), numberSpan(entry), spaced(StatusSymbol(entry.status)))
 		}
 	}
 

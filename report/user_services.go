@@ -165,7 +165,7 @@ func (p *terminalPage) drawServices(report Report) {
 
 	overview := report.overview()
 	for _, service := range p.servicesOnScreen(report) {
-		symbol := statusSymbol(service.Status())
+		symbol := StatusSymbol(service.Status())
 		p.drawMarked(min(evidenceStart, p.Width()*2/5), overview.explainService(service),
 			spaced(spaced(symbol)),
 			plainSpan(fmt.Sprintf(" %-*s", titleWidth, service.Title())),

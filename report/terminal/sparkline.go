@@ -25,7 +25,7 @@ func Sparkline(values []float64, ascii bool) string {
 		case largest == 0:
 			chart[i] = bars[0]
 		default:
-			chart[i] = bars[int(value/largest*float64(len(bars)-1))]
+			chart[i] = bars[int(math.Round(value/largest*float64(len(bars)-1)))]
 		}
 	}
 	return string(chart)

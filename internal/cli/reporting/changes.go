@@ -31,7 +31,7 @@ func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
 		case changesFormat:
 			formats[i].Render = p.renderChanges
 		case "html":
-			formats[i].Render = p.renderHTMLWithTrends
+			formats[i].Render = p.renderHTMLWithHistory
 		}
 	}
 }
@@ -47,10 +47,10 @@ func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen term
 	return report.WriteChanges(w, result, p.comparison.previous.Told, p.comparison.changes, screen)
 }
 
-// renderHTMLWithTrends writes the HTML report with charts of the measurements of earlier runs.
-func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ terminal.Terminal) error {
-	runs, _, _ := history.ReadDays(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no charts.
-	return report.WriteHTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
+// renderHTMLWithHistory writes the HTML report with the results and the measurements of earlier runs.
+func (p *Publisher) renderHTMLWithHistory(w io.Writer, result report.Report, _ terminal.Terminal) error {
+	runs, _, _ := history.ReadDays(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no history.
+	return history.WriteHTML(w, result, append(runs, p.comparison.current), p.env.Suite)
 }
 
 // writeAndStore compares the report with the previous run, writes the report, and stores this run for the next

@@ -147,7 +147,7 @@ func TestWhatHasGoneAtTheSecondLookIsOnlyRecorded(t *testing.T) {
 		require.NoError(t, err)
 		var page strings.Builder
 		require.NoError(t, history.WriteTerminal(&page, runs, terminal.Terminal{Width: 120}))
-		assert.Contains(t, page.String(), "SECOND LOOK\n  2027-01-04 06:21  services.units: carbonio-postfix on mail.example.com is stopped\n")
+		assert.Contains(t, page.String(), "CAUSED NO ALERT\n  2027-01-04 06:21  services.units: carbonio-postfix on mail.example.com is stopped\n")
 
 		assert.Equal(t, 1, s.daily(healthy.withDiskAt(92)).looks, "a warning needs no second look")
 		assert.Equal(t, 2, s.daily(postfixStopped).looks)

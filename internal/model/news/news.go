@@ -2,7 +2,7 @@
 //
 // The report derives the [Facts] of each problem from its incident. The history follows the problem's [Course] by the
 // [Rules] of the run, and returns the changes to report. The report groups those into an [Item] for each incident, from
-// which the messages are made. The state stores Facts and Course, so their keys and values are promised.
+// which the messages are made. The state stores Facts, Course and Sighting, so their keys and values are promised.
 package news
 
 import (
@@ -83,6 +83,14 @@ func (f Facts) HarmsUsers() bool { return len(f.Services) > 0 }
 
 // IsUrgent reports whether the five-minute run reports the problem.
 func (f Facts) IsUrgent() bool { return f.Harm != Harmless || f.MayHarm }
+
+// A Sighting is a problem as the list of earlier runs names it.
+type Sighting struct {
+	Headline string        `json:"headline"`
+	Status   checks.Status `json:"status"`
+	Nodes    []string      `json:"nodes,omitempty"`
+	Harm     Harm          `json:"harm,omitempty"`
+}
 
 // A ClusterOutage is a stopped or split cluster.
 type ClusterOutage struct {
