@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -60,7 +59,7 @@ func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".
 func TestIndexPage(t *testing.T) {
 	var index strings.Builder
 	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that says why its checks matter, and what they cannot see.\n" +
-		"`carbonio-check explain hosts.syntax` also shows how to do a check by hand, its general fix, where it applies, and its thresholds' [settings](reference/settings.md).\n\n" +
+		"`carbonio-check explain hosts.syntax` also shows how to do a check by hand, its general fix, where it applies, and the defaults of its [settings](reference/settings.md).\n\n" +
 		"The pages show a sample problem for each check, as the terminal report draws it, but without the row `why`. Each sample\n" +
 		"comes from a test case, and stands alone. In a full report, a problem that follows from another one belongs to the entry of its cause.\n\n" +
 		"| subject | what it covers | checks |\n|---|---|---|\n")
@@ -134,20 +133,4 @@ func formatDefault(v any) any {
 		return checks.FormatSetting(d)
 	}
 	return v
-}
-
-// defaultForTable returns a setting's default for a table cell. A long default is replaced by a reference.
-func defaultForTable(info checks.SettingInfo) string {
-	raw, err := json.Marshal(formatDefault(info.Default))
-	text := strings.Trim(string(raw), `"`)
-	switch {
-	case err != nil || strings.HasPrefix(text, "{") || text == "null" || text == "":
-		return "none"
-	case len(text) > 40:
-		return "the list in configuration.sample.yaml"
-	case info.Unit != "" && !strings.Contains(info.Unit, "duration"):
-		return text + " " + strings.TrimPrefix(info.Unit, "a number of ")
-	}
-
-	return text
 }

@@ -18,26 +18,31 @@ import (
 
 func newExplainCommand(suite checks.Suite) *cobra.Command {
 	var configPaths []string
+	var isVerbose bool
 	cmd := &cobra.Command{
-		Use:               "explain CHECK…",
-		Short:             "Explain a check and how to fix its problems",
-		Example:           "  carbonio-check explain hosts.syntax",
+		Use:   "explain CHECK…",
+		Short: "Explain a check, its thresholds and how to fix its problems",
+		Long: `Explain why a check matters, how to do it by hand, and how to fix its problems. The explanation ends
+with the default of each threshold, and the setting that changes it in the configuration.`,
+		Example:           "  carbonio-check explain storage.space\n  carbonio-check explain mail.traffic --verbose",
 		ValidArgsFunction: completeCheckNames(suite),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if len(names) == 0 {
 				return errors.New("specify a check to explain, such as hosts.syntax; carbonio-check list shows all checks")
 			}
 			env := newConfiguredEnv(cmd, suite, &configPaths)
-			return explainChecks(env, configPaths, names)
+			return explainChecks(env, configPaths, names, isVerbose)
 		},
 	}
 
+	cmd.Flags().SortFlags = false
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "Also show the check's limits and sources")
 	addSystemConfigFlag(cmd, &configPaths)
 	cmd.Flags().Lookup("config").Usage = "For a custom check, such as site.relay, read the configuration `FILE`. Default: that of a run"
 	return cmd
 }
 
-func explainChecks(env app.Env, configPaths, names []string) error {
+func explainChecks(env app.Env, configPaths, names []string, isVerbose bool) error {
 	entries, err := findCustomChecks(env.Suite, configPaths, xslices.Filter(names, custom.IsID))
 	if err != nil {
 		return err
@@ -52,7 +57,7 @@ func explainChecks(env app.Env, configPaths, names []string) error {
 		builtIn = catalogue.RequestedChecks(env.Suite, selection)
 	}
 
-	catalogue.WriteExplanations(env.Stdout, builtIn, entries)
+	catalogue.WriteExplanations(env.Stdout, env.Suite, builtIn, entries, isVerbose)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
 )
 
@@ -32,9 +33,20 @@ func TestExplainHasWhatThePagesLeaveOut(t *testing.T) {
 			parts = append(parts, source.String())
 		}
 
-		explanation := unwrap(runInProcess(t, "explain", check.ID))
+		explanation := unwrap(runInProcess(t, "explain", check.ID, "--verbose"))
 		for _, part := range parts {
 			assert.Contains(t, explanation, unwrap(part), check.ID)
+		}
+	}
+}
+
+// Some check shows each threshold, with the default that the settings' page has.
+func TestExplainHasEveryThreshold(t *testing.T) {
+	explanations := runInProcess(t, "explain", "all")
+
+	for _, info := range listFileSettings(assembleSuite(t)) {
+		if strings.HasPrefix(info.Key, "policy.") && info.Key != checks.SizingProfilesSetting.Key {
+			assert.Contains(t, explanations, "  "+info.Key+": "+catalogue.DescribeDefault(info)+"\n")
 		}
 	}
 }

@@ -85,7 +85,7 @@ func TestManSettings(t *testing.T) {
 
 func manSetting(info checks.SettingInfo) string {
 	roff := ".It Sy " + info.Key + "\n" + roffProse(info.Doc)
-	if d := defaultForTable(info); d != "none" {
+	if d := catalogue.DescribeDefault(info); d != "none" {
 		roff += roffProse("Default: " + d + ".")
 	}
 

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/judge/sizing"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -28,7 +29,7 @@ func TestRequirementsPage(t *testing.T) {
 	suite := assembleSuite(t)
 	page, err := template.New("requirements.md.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
 		"check":   func(id string) string { return linkToCheck(t, suite, id) },
-		"default": func(key string) string { return defaultForTable(findSetting(t, suite, key)) },
+		"default": func(key string) string { return catalogue.DescribeDefault(findSetting(t, suite, key)) },
 		"number":  func(name string) int64 { return readConstant(t, name) },
 		"seconds": func(name string) float64 { return time.Duration(readConstant(t, name)).Seconds() },
 		"singleServer": func(edition checks.Edition) platform.Profile {

@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -47,7 +48,7 @@ var generalSettingGroups = []settingGroup{
 var ruleChangingGroup = settingGroup{
 	title:   "Another value also changes the rule",
 	summary: "Thresholds for failed mail and logins",
-	caution: "Writing the default of one of these settings changes nothing. Any other value counts as \"set\", and changes more " +
+	caution: "Writing the default of one of these settings changes nothing. Any other value changes more " +
 		"than the number: failures are then graded more by their count, and less by their kind.",
 	keys: []string{
 		"policy.mail_stalled_messages", "policy.mail_throttled", "policy.mail_refused_clients",
@@ -152,7 +153,7 @@ func settingsTable(settings []checks.SettingInfo) string {
 	var b strings.Builder
 	b.WriteString("\n| setting | default | range | description |\n|---|---|---|---|\n")
 	for _, info := range settings {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", info.Key, defaultForTable(info), info.Bounds, info.Doc+citeExternalSources(info))
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", info.Key, catalogue.DescribeDefault(info), info.Bounds, info.Doc+citeExternalSources(info))
 	}
 	return b.String()
 }

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
@@ -37,7 +38,7 @@ var Module = &checks.Module{
 	Name:     "access",
 	Topic:    "webmail and logins",
 	Checks:   []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck, roundTripCheck},
-	Settings: []checks.AnySetting{testaccount.Setting},
+	Settings: []checks.AnySetting{testaccount.Setting, streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople},
 	Judge:    judge,
 
 	FoldsValues: true,
@@ -218,8 +219,11 @@ var clientsCheck = &checks.Check{
 		"last success. An hour without any login is no fault.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
-	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
-	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMTARepo},
+	Remedy: checks.Fixf("Correct the TLS and login settings of the port."),
+	Sources: []platform.Source{
+		platform.SourceProxyRepo, platform.SourceMTARepo,
+		cite.Settings(streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople),
+	},
 	Phases:     []checks.Phase{checks.Health},
 	Local:      true,
 	Components: clientComponents,

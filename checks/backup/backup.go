@@ -33,7 +33,7 @@ var Module = &checks.Module{
 var maxBackupAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.backup_age",
 	Default: platform.Duration(36 * time.Hour),
-	Doc:     "The maximum age of the last SmartScan and of the last LDAP dump. Both normally run every night.",
+	Doc:     "Fail if the last SmartScan or the last LDAP dump is older than this. Both normally run every night.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Hour), platform.Duration(90*24*time.Hour)),
 }

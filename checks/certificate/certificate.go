@@ -170,8 +170,9 @@ var hostnamesCheck = &checks.Check{
 }
 
 var remainingValidityMetric = &checks.Metric{
-	Name: "certificate_remaining_seconds",
-	Doc:  "The time until the certificate or a CA in its chain expires. It is negative after expiry.",
+	Name:           "certificate_remaining_seconds",
+	Doc:            "The time until the certificate or a CA in its chain expires. It is negative after expiry.",
+	IsHigherBetter: true,
 }
 
 var expiryCheck = &checks.Check{

@@ -103,8 +103,9 @@ var synchronizedCheck = &checks.Check{
 }
 
 var offsetMetric = &checks.Metric{
-	Name: "clock_offset_seconds",
-	Doc:  "How far the node's clock is ahead of the nearest time server. The value is negative if the clock is behind.",
+	Name:  "clock_offset_seconds",
+	Doc:   "How far the node's clock is ahead of the nearest time server. The value is negative if the clock is behind.",
+	Noise: 0.1,
 }
 
 var offsetCheck = &checks.Check{

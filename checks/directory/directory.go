@@ -374,6 +374,7 @@ var lagMetric = &checks.Metric{
 	Name: "directory_lag_seconds",
 	Doc: "The longest time between the last change that the LDAP server has from a master and that master's newest change. " +
 		"It does not grow while nothing is written, so it is not the time for which changes have been missing.",
+	Noise: 10,
 }
 
 var csnCheck = &checks.Check{
@@ -418,8 +419,9 @@ var csnCheck = &checks.Check{
 }
 
 var entryCountMetric = &checks.Metric{
-	Name: "directory_entries",
-	Doc:  "The highest number of entries on any LDAP server.",
+	Name:           "directory_entries",
+	Doc:            "The highest number of entries on any LDAP server.",
+	IsHigherBetter: true,
 }
 
 var entryCountCheck = &checks.Check{

@@ -97,19 +97,19 @@ var (
 			"and has accepted none since.")
 	bouncedRecipientsSetting = streak.NewCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
-			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
+			"With another value, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
 	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
 		"Warn if one account, or one client without a login, has written to more different external recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
-			"Unless you set this, their refusals do not count here.")
+			"With the default, their refusals do not count here.")
 )
 
 const day = 24 * time.Hour
 
 var (
 	incomingAgeWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
-		"How long a new message may wait before Postfix first tries to deliver it.",
+		"Warn if a new message waits longer than this before Postfix first tries to deliver it.",
 		platform.SourcePolicy)
 	stalledAgeSetting = newAgeSetting("policy.mail_stalled", time.Hour,
 		"How long mail may wait for a mailstore, filter or relay host that is not accepting mail. "+
@@ -294,8 +294,9 @@ var (
 )
 
 var deferredMessagesMetric = &checks.Metric{
-	Name: "mail_deferred_messages",
-	Doc:  "The number of deferred messages in the MTA queue.",
+	Name:  "mail_deferred_messages",
+	Doc:   "The number of deferred messages in the MTA queue.",
+	Noise: 20,
 }
 
 var acceptanceCheck = &checks.Check{

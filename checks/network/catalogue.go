@@ -22,8 +22,16 @@ const (
 )
 
 var (
-	rttMetric        = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round-trip time to the node."}
-	packetLossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The fraction of pings that received no reply."}
+	rttMetric = &checks.Metric{
+		Name:  "network_rtt_seconds",
+		Doc:   "The shortest round-trip time to the node.",
+		Noise: 0.002,
+	}
+	packetLossMetric = &checks.Metric{
+		Name:  "network_loss_ratio",
+		Doc:   "The fraction of pings that received no reply.",
+		Noise: 0.25,
+	}
 )
 
 var pingCheck = &checks.Check{

@@ -328,8 +328,9 @@ var leaderCheck = &checks.Check{
 }
 
 var replayLagMetric = &checks.Metric{
-	Name: "postgres_lag_bytes",
-	Doc:  "The amount of WAL that the replica has not replayed yet.",
+	Name:  "postgres_lag_bytes",
+	Doc:   "The amount of WAL that the replica has not replayed yet.",
+	Noise: 4 << 20,
 }
 
 var replicasCheck = &checks.Check{
@@ -479,8 +480,9 @@ var writesCheck = &checks.Check{
 }
 
 var transactionAgeMetric = &checks.Metric{
-	Name: "postgres_xid_age_transactions",
-	Doc:  "The age of the oldest transaction ID or multixact ID that is not frozen.",
+	Name:  "postgres_xid_age_transactions",
+	Doc:   "The age of the oldest transaction ID or multixact ID that is not frozen.",
+	Noise: 200e6, // PostgreSQL's default autovacuum_freeze_max_age, up to which the age normally grows
 }
 
 var wraparoundCheck = &checks.Check{

@@ -363,8 +363,9 @@ var consistencyCheck = &checks.Check{
 }
 
 var writeTimeMetric = &checks.Metric{
-	Name: "s3_write_seconds",
-	Doc:  "The median time to write a small object.",
+	Name:  "s3_write_seconds",
+	Doc:   "The median time to write a small object.",
+	Noise: 0.1,
 }
 
 var writeTimeCheck = &checks.Check{
@@ -450,8 +451,10 @@ const benchmarkCommand = "carbonio-check s3bench -c " + sampleConfigPath
 var slowStorageRemedy = fixSlowStorage(checks.Scope{}, platform.Bucket{})
 
 var readRateMetric = &checks.Metric{
-	Name: "s3_read_bytes_per_second",
-	Doc:  "The highest read rate for the largest objects.",
+	Name:           "s3_read_bytes_per_second",
+	Doc:            "The highest read rate for the largest objects.",
+	Noise:          20e6,
+	IsHigherBetter: true,
 }
 
 var throughputCheck = &checks.Check{
@@ -474,8 +477,9 @@ var throughputCheck = &checks.Check{
 }
 
 var firstByteMetric = &checks.Metric{
-	Name: "s3_first_byte_seconds",
-	Doc:  "The average time to first byte in the slowest benchmark step.",
+	Name:  "s3_first_byte_seconds",
+	Doc:   "The average time to first byte in the slowest benchmark step.",
+	Noise: 0.01,
 }
 
 var ttfbCheck = &checks.Check{

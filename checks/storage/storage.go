@@ -110,7 +110,7 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
 		Default: 10,
-		Doc:     "The minimum percentage of " + resource + " that must be free on each file system.",
+		Doc:     "Warn if a file system has less than this share of its " + resource + " free.",
 		Unit:    "percent",
 		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Clamped(0.0, 100),
@@ -266,8 +266,18 @@ var diskErrorsCheck = &checks.Check{
 }
 
 var (
-	freeRatioMetric = &checks.Metric{Name: "storage_free_ratio", Doc: "The share of the file system that is free."}
-	freeBytesMetric = &checks.Metric{Name: growth.Metric, Doc: "The free space on the file system."}
+	freeRatioMetric = &checks.Metric{
+		Name:           "storage_free_ratio",
+		Doc:            "The share of the file system that is free.",
+		Noise:          0.02,
+		IsHigherBetter: true,
+	}
+	freeBytesMetric = &checks.Metric{
+		Name:           growth.Metric,
+		Doc:            "The free space on the file system.",
+		Noise:          100e6,
+		IsHigherBetter: true,
+	}
 )
 
 var freeSpaceCheck = &checks.Check{

@@ -34,11 +34,20 @@ var largestProcessesRemedy = checks.Fixf("Find the programs that use the most me
 	InspectHere("ps -eo rss,user,comm --sort=-rss | head")
 
 var availableMemorySetting = newPercentSetting("policy.memory_available", 3,
-	"The minimum percentage of memory that must be available.")
+	"Warn if less than this share of the memory is available.")
 
 var (
-	availableMemoryMetric = &checks.Metric{Name: "system_memory_available_ratio", Doc: "The share of memory that is available."}
-	usedSwapMetric        = &checks.Metric{Name: "system_swap_used_bytes", Doc: "The amount of swap space in use."}
+	availableMemoryMetric = &checks.Metric{
+		Name:           "system_memory_available_ratio",
+		Doc:            "The share of memory that is available.",
+		Noise:          0.1,
+		IsHigherBetter: true,
+	}
+	usedSwapMetric = &checks.Metric{
+		Name:  "system_swap_used_bytes",
+		Doc:   "The amount of swap space in use.",
+		Noise: 250e6,
+	}
 )
 
 var memoryUseProbe = checks.NewLocalProbe("memory-use", observeMemoryUse)

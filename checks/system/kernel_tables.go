@@ -36,7 +36,7 @@ var kernelTablesCheck = &checks.Check{
 }
 
 var kernelTableSetting = newPercentSetting("policy.kernel_table_used", 90,
-	"The maximum percentage of a kernel table, such as the connection tracking table, that may be in use.")
+	"Warn if more than this share of a kernel table, such as the connection tracking table, is in use.")
 
 var kernelTablesProbe = checks.NewLocalProbe("kernel-tables", observeKernelTables)
 

@@ -37,25 +37,28 @@ var pressureCheck = &checks.Check{
 
 var (
 	memoryPressureSetting = newPercentSetting("policy.memory_pressure", 10,
-		"The maximum percentage of time that all programs may be blocked waiting for memory.")
+		"Warn if all programs are blocked waiting for memory for more than this share of the time.")
 
 	// One program that reads a disk on an otherwise idle node counts as full pressure, so this limit is much higher.
 	ioPressureSetting = newPercentSetting("policy.io_pressure", 50,
-		"The maximum percentage of time that all programs may be blocked waiting for a disk.")
+		"Warn if all programs are blocked waiting for a disk for more than this share of the time.")
 )
 
 var (
 	memoryPressureMetric = &checks.Metric{
-		Name: "system_memory_pressure_ratio",
-		Doc:  "The share of time that all programs were blocked waiting for memory in the last 5 minutes.",
+		Name:  "system_memory_pressure_ratio",
+		Doc:   "The share of time that all programs were blocked waiting for memory in the last 5 minutes.",
+		Noise: 0.02,
 	}
 	ioPressureMetric = &checks.Metric{
-		Name: "system_io_pressure_ratio",
-		Doc:  "The share of time that all programs were blocked waiting for a disk in the last 5 minutes.",
+		Name:  "system_io_pressure_ratio",
+		Doc:   "The share of time that all programs were blocked waiting for a disk in the last 5 minutes.",
+		Noise: 0.1,
 	}
 	diskWaitMetric = &checks.Metric{
-		Name: "system_disk_write_wait_seconds",
-		Doc:  "The average duration of a write on the slowest disk, since the last boot.",
+		Name:  "system_disk_write_wait_seconds",
+		Doc:   "The average duration of a write on the slowest disk, since the last boot.",
+		Noise: 0.005,
 	}
 )
 

@@ -96,7 +96,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.dump_age",
 	Default: platform.Duration(24 * time.Hour),
-	Doc:     "The maximum age of the newest LDAP dump before an upgrade.",
+	Doc:     "Warn if the newest LDAP dump is older than this before an upgrade.",
 	Unit:    "a duration such as 24h",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
@@ -105,7 +105,7 @@ var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 var freeSpaceSetting = &checks.Setting[float64]{
 	Key:     "policy.upgrade_space_gb",
 	Default: 5,
-	Doc:     "The free space that /, /opt/zextras and /var each need before an upgrade.",
+	Doc:     "Fail if /, /opt/zextras or /var has less free space than this before an upgrade.",
 	Unit:    "GB of 10^9 bytes",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0.0, 1e6),

@@ -34,12 +34,13 @@ func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.C
 	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.IsRequested(check.ID) })
 }
 
-// WriteExplanations writes the catalogue entries of the checks and then of the custom checks, separated by blank lines.
-func WriteExplanations(w io.Writer, explained []*checks.Check, entries []site.Entry) {
+// WriteExplanations writes the catalogue entries of the suite's explained checks and then of the custom checks, separated by
+// blank lines. Only a verbose entry has the check's limits and sources.
+func WriteExplanations(w io.Writer, suite checks.Suite, explained []*checks.Check, entries []site.Entry, isVerbose bool) {
 	separator := ""
 	for _, check := range explained {
 		fmt.Fprint(w, separator)
-		writeExplanation(w, check)
+		writeExplanation(w, check, settingsOf(suite, check), isVerbose)
 		separator = "\n"
 	}
 	for _, entry := range entries {
@@ -55,15 +56,8 @@ func writeTitle(w io.Writer, id, title string) {
 	fmt.Fprintf(w, "%s  %s\n", id, strings.ReplaceAll(title, "\n", "\n"+indent))
 }
 
-func writeExplanation(w io.Writer, check *checks.Check) {
+func writeExplanation(w io.Writer, check *checks.Check, settings []checks.SettingInfo, isVerbose bool) {
 	dependencies := xslices.Map(check.Needs, func(dependency *checks.Check) string { return dependency.ID })
-	var sourceLines []string
-	for _, source := range check.Sources {
-		sourceLines = append(sourceLines, WrapText(source.String(), explanationWidth))
-		if address := addressForInstalledProgram(source); address != "" {
-			sourceLines = append(sourceLines, "  "+address)
-		}
-	}
 
 	writeTitle(w, check.ID, check.Title)
 	writeLabelledText(w, "why", WrapText(check.Why, explanationWidth))
@@ -72,8 +66,32 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	writeLabelledText(w, "applies", WrapText(DescribeApplicability(check), explanationWidth))
 	writeLabelledText(w, "needs", WrapText(strings.Join(dependencies, ", "), explanationWidth))
 	writeLabelledText(w, "as root", WrapText(DescribeRootNeeds(check), explanationWidth))
-	writeLabelledText(w, "limits", formatList(check.Limits))
-	writeLabelledText(w, "source", strings.Join(sourceLines, "\n"))
+
+	if isVerbose {
+		writeLabelledText(w, "limits", formatList(check.Limits))
+		writeLabelledText(w, "source", formatSources(check.Sources))
+	} else {
+		writeLabelledText(w, "more", "--verbose adds "+describeVerboseParts(check))
+	}
+	writeLabelledText(w, "defaults", formatSettings(settings))
+}
+
+func describeVerboseParts(check *checks.Check) string {
+	if len(check.Limits) == 0 {
+		return "the check's sources"
+	}
+	return "the check's limits and sources"
+}
+
+func formatSources(sources []platform.Source) string {
+	var lines []string
+	for _, source := range sources {
+		lines = append(lines, WrapText(source.String(), explanationWidth))
+		if address := addressForInstalledProgram(source); address != "" {
+			lines = append(lines, "  "+address)
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // formatRemedy returns the sentences of a fix as wrapped prose. Commands are indented and never wrapped, so that they

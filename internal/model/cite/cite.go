@@ -37,8 +37,21 @@ func Settings(settings ...checks.AnySetting) platform.Source {
 	return platform.Source{
 		Title:   "carbonio-check default, which can be changed in the configuration",
 		Address: SettingsAddress,
-		Detail:  strings.Join(xslices.Map(settings, checks.AnySetting.Name), ", "),
+		Detail:  strings.Join(xslices.Map(settings, checks.AnySetting.Name), settingSeparator),
 	}
+}
+
+const settingSeparator = ", "
+
+// SettingNames returns the names of the settings that the sources cite through [Settings].
+func SettingNames(sources []platform.Source) []string {
+	var names []string
+	for _, source := range sources {
+		if source.Address == SettingsAddress {
+			names = append(names, strings.Split(source.Detail, settingSeparator)...)
+		}
+	}
+	return names
 }
 
 // Page cites one page of a manual. The path replaces what follows the last slash in the manual's address.
