@@ -57,7 +57,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringVar((*string)(&opts.Phase), "phase", "",
 		"Run the checks for `PHASE`: preinstall, health or upgrade. Default: health if Carbonio is installed, "+
 			"otherwise preinstall")
-	flags.StringVar(&opts.UpgradeTo, "to", "", "With upgrade or --phase upgrade, check for an upgrade to `RELEASE`")
+	flags.StringVar(&opts.UpgradeTo, "to", "",
+		"With upgrade or --phase upgrade, check for an upgrade to `RELEASE`. Default with upgrade: "+platform.Newest.String())
 	addReleaseFlag(cmd, &opts.Release)
 	addSystemConfigFlag(cmd, &opts.ConfigPaths)
 	noConfig := flags.Bool("no-config", false, "Read no configuration file, not even the default one")

@@ -68,6 +68,7 @@ are still checked.`,
 	addReportFlags(cmd, suite, &reportOpts)
 	addNotifyFlag(cmd, &reportOpts)
 	addDebugFlag(cmd)
+	help.SetCommonFlags(cmd, "inventory", "config", "output", "verbose", "brief", "listen", "changes")
 
 	cmd.AddCommand(newFleetS3benchCommand(suite))
 	return cmd

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 )
@@ -51,5 +52,6 @@ For details on the bucket, the access keys and the requirements, run
 	addBucketFlags(cmd, &opts.Bucket)
 	addWorkloadFlags(cmd, &opts.Workload)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.FleetFormats))
+	help.SetCommonFlags(cmd, "inventory", "config", "bucket", "output")
 	return cmd
 }

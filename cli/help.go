@@ -2,18 +2,16 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
-	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -22,11 +20,6 @@ import (
 
 // subjectsTopic is the argument with which the command help lists the subjects.
 const subjectsTopic = "subjects"
-
-const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
-	"mail and contacts no external host, so it can be repeated every few minutes. It also fails if another program of " +
-	"Carbonio is down, if Consul has no leader, or if a PostgreSQL, Kafka or ZooKeeper cluster that this node belongs to has " +
-	"stopped, refuses writes or has two leaders."
 
 // addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
 // only as arguments of the root command.
@@ -70,12 +63,11 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 	case selection.IsAll():
 		page.Command(cmd)
 	case expanded.Kind == runkind.Outages:
-		page.Prose("Usage: carbonio-check outages [flags]")
-		page.Prose(outagesHelp)
-		writeSubjectHelp(page, suite, selection)
+		writeOutagesHelp(page, cmd, checkNames)
+	case slices.Equal(names, []string{upgradeSubject}):
+		writeUpgradeHelp(page, cmd, suite, selection)
 	default:
-		page.Prose("Usage: carbonio-check " + strings.Join(selection.RequestedNames(), " ") + " [flags]")
-		writeSubjectHelp(page, suite, selection)
+		writeSubjectHelp(page, cmd, suite, selection)
 	}
 	return page.Flush()
 }
@@ -142,29 +134,6 @@ func writeSubjectList(page *help.Page, suite checks.Suite) {
 	}))
 }
 
-// writeSubjectHelp describes the selected subjects and lists their selected checks.
-func writeSubjectHelp(page *help.Page, suite checks.Suite, selection runner.Selection) {
-	requested := catalogue.RequestedChecks(suite, selection)
-	for _, module := range suite.Modules() {
-		var rows []help.Row
-		for _, check := range requested {
-			if suite.Module(check) == module {
-				rows = append(rows, help.Row{Name: check.ID, Text: check.Title})
-			}
-		}
-		page.Table(describeSubject(module), rows)
-
-		if usage := howToNameTargets[module.Name]; usage != "" && len(rows) > 0 {
-			page.BlankLine()
-			page.Prose(usage)
-		}
-	}
-
-	page.BlankLine()
-	page.Prose("To learn more about a check, run carbonio-check explain CHECK.")
-	page.Prose("To see the flags, run carbonio-check all --help.")
-}
-
 // describeSubject returns what a subject covers, and its alias if it has one.
 func describeSubject(module *checks.Module) string {
 	description := cmp.Or(subjects.Describe(module.Name), module.Topic, module.Name)
@@ -176,33 +145,4 @@ func describeSubject(module *checks.Module) string {
 
 func listCommandNames(root *cobra.Command) []string {
 	return xslices.Map(xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand), (*cobra.Command).Name)
-}
-
-const howToNameServers = "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
-	"From another machine, use carbonio-check fleet."
-
-// howToQuery returns the help for a cluster that can be checked from any machine.
-func howToQuery(cluster remote.Cluster, whichServers string) string {
-	return fmt.Sprintf("On one of the servers, it finds the others. From any other machine, give an inventory (-i) or "+
-		"name the servers:\n\n  %s\n\n%s In HOST:PORT, the port is that of %s, by default %d.",
-		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
-}
-
-func howToAddLogin(setting string) string {
-	return "\n\nFrom another machine, some checks need a login. Set " + setting + ` in a configuration (-c); see "Add a login" in docs/configuration.md.`
-}
-
-// howToNameTargets says, by subject, how to name the servers or files that it checks.
-var howToNameTargets = map[string]string{
-	"directory": howToQuery(remote.LDAP, "Name every server.") + howToAddLogin("logins.directory"),
-	"mesh":      howToNameServers,
-	"postgres": howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it.") +
-		howToAddLogin("logins.postgres"),
-	"zookeeper": howToNameServers,
-	"kafka":     howToQuery(remote.Kafka, "One broker is enough."),
-	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
-		"  certificate: {certificate: commercial.crt, key: commercial.key, chain: ca.crt}",
-	"s3": "To name a bucket, set s3 in a configuration (-c). Or export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and run this on any machine:\n\n  " +
-		remote.ExampleFor("s3") + "\n\nTo measure its speed, add --benchmark.",
-	"loadbalancer": "To name the load balancer, set loadbalancer in a configuration (-c).",
 }

@@ -64,6 +64,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	addDebugFlag(cmd)
 	help.GroupFlags(cmd.Flags(), "Evaluation")
 	addReportFlags(cmd, suite, &opts.report)
+	help.SetCommonFlags(cmd, "config", "output", "verbose", "brief")
 	return cmd
 }
 

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/report/terminal"
 )
@@ -48,5 +49,7 @@ not apply to this node, the line ends with the reason.`,
 	}
 
 	addProbeFlags(cmd, suite, &opts)
+	hideFlags(cmd, "timeout", "deadline", "parallel") // They concern only probes.
+	help.SetCommonFlags(cmd, "inventory", "as", "role", "phase", "config")
 	return cmd
 }

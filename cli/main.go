@@ -1,7 +1,7 @@
 // Package cli is the command line of carbonio-check. A program with checks of its own calls [Main] with its modules.
 //
 // Each command has a file with its name, flags and help text; root.go is the command without a name, flags.go has the
-// flags that several commands share, and help.go lays out the help.
+// flags that several commands share, help.go lays out the help, and usage_errors.go words the mistakes in a command line.
 // The commands pass their flags as plain options to the packages below internal/cli, where app has an overview.
 package cli
 

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/runner"
 )
@@ -19,9 +20,12 @@ func newObserveCommand(suite checks.Suite) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "observe [all | SUBJECT… | CHECK…]",
 		Short: "Collect data from this node, to evaluate later",
-		Long: `Collect data from this node and write it to standard output as JSON Lines. The data
-contains no secrets. Use the judge command to evaluate it later, on another machine, or
-together with the data of other nodes.`,
+		Long: `Collect data from this node and write it to standard output as JSON Lines. Use
+the judge command to evaluate it later, on another machine, or together with the data of
+other nodes.
+
+Known secrets are removed, but names and addresses remain. Before you share the data, read
+docs/reference/security.md.`,
 		Example: `  carbonio-check observe -i inventory > $(hostname -f).json
   carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
 		ValidArgsFunction: completeCheckNames(suite),
@@ -43,6 +47,7 @@ together with the data of other nodes.`,
 	addS3CheckFlags(cmd, &opts.Bucket)
 	addDebugFlag(cmd)
 	addFleetRequestFlag(cmd, &isFleetNode)
+	help.SetCommonFlags(cmd, "inventory", "config")
 	return cmd
 }
 

@@ -3,12 +3,10 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
@@ -17,7 +15,6 @@ import (
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/internal/cli/tripstate"
-	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -93,7 +90,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 	addDebugFlag(root)
 	root.Flags().Bool("version", false, "Print the version")
 	root.SetVersionTemplate(versionLine("{{.Version}}"))
-	root.SetFlagErrorFunc(explainFlagError)
+	help.SetCommonFlags(root, "inventory", "role", "config", "output", "verbose", "brief", "changes")
 
 	root.AddCommand(
 		newFleetCommand(suite),
@@ -114,6 +111,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 	)
 	addCompletionCommand(root)
 	addHelp(root, suite)
+	explainUsageErrors(root)
 	return root
 }
 
@@ -178,24 +176,4 @@ func observeAndJudge(ctx context.Context, env app.Env, opts rootOptions, names [
 		return reporting.Outcome{}, err
 	}
 	return reporting.Outcome{Report: build(record), Nodes: record.Nodes()}, nil
-}
-
-// explainFlagError returns the error of the flag parser with a hint. For an unknown flag, the hint is the most
-// similar flag of the command.
-func explainFlagError(cmd *cobra.Command, err error) error {
-	helpCommand := cmd.CommandPath() + " --help"
-	_, unknownFlag, isUnknown := strings.Cut(err.Error(), "unknown flag: ")
-	if !isUnknown {
-		return fmt.Errorf("%w (see %s)", err, helpCommand)
-	}
-
-	var knownFlags []string
-	addKnownFlag := func(flag *pflag.Flag) { knownFlags = append(knownFlags, "--"+flag.Name) }
-	cmd.Flags().VisitAll(addKnownFlag)
-	cmd.InheritedFlags().VisitAll(addKnownFlag)
-
-	if suggestion := platform.NearestWord(unknownFlag, knownFlags); suggestion != "" {
-		return fmt.Errorf("unknown flag %s: did you mean %s?", unknownFlag, suggestion)
-	}
-	return fmt.Errorf("unknown flag %s: see %s", unknownFlag, helpCommand)
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/s3bench"
 )
@@ -63,6 +64,7 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 	cmd.Flags().BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the latency percentiles of each step")
 	addFleetNodeFlags(cmd, &opts.FleetNode)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.ResultFormats))
+	help.SetCommonFlags(cmd, "endpoint", "bucket", "config", "output")
 
 	cmd.AddCommand(newS3benchCleanCommand(suite))
 	return cmd

@@ -38,7 +38,21 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 
 	changes := compareReports(before, after, renames)
 	worse = len(changesOfKind(changes, ChangeNew)) > 0
-	return worse, WriteChanges(w, after, before.Run.Started, changes, term)
+	if err := WriteChanges(w, after, before.Run.Started, changes, term); err != nil || len(changes) == 0 || after.Verdict != "" {
+		return worse, err
+	}
+
+	// A report that was read from a file has no verdict to end with.
+	answer := terminal.Span{Text: "NOT WORSE: the newer report has no new problem or warning", Style: terminal.StyleGreen}
+	if worse {
+		answer = terminal.Span{Text: "WORSE: the newer report has a new problem or warning", Style: terminal.StyleRed}
+	}
+
+	ending := terminal.NewCanvas(term)
+	ending.WriteNewline()
+	ending.WriteParagraph(0, 2, answer)
+	_, err = w.Write(ending.Bytes())
+	return worse, err
 }
 
 // WriteChanges writes the changes since an earlier run and the ending of the report, or nothing if there are no changes.
@@ -260,7 +274,7 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 
 		repair, isFixed := repairs[line.results[0].Key()]
 		text := cmp.Or(repair, "last found: "+past)
-		p.WriteParagraph(indent, indent+2, statusSymbol(symbolStatus), plainSpan(" "+text), checkSpan(text, line.check))
+		p.WriteParagraph(indent, indent+2, StatusSymbol(symbolStatus), plainSpan(" "+text), checkSpan(text, line.check))
 		if isFixed {
 			p.WriteParagraph(indent+2, indent+4, dimSpan("no longer true: "+past))
 		}

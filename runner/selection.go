@@ -78,7 +78,7 @@ func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, e
 		}
 		isCustom := custom.IsID(current) && suite.Check(custom.CheckID) != nil
 		if !slices.Contains(known, current) && !isCustom {
-			return nil, unknownNameError(suite, name, known)
+			return nil, unknownNameError(suite, name, known, resolved)
 		}
 		resolved = append(resolved, current)
 	}

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/platform"
 )
 
@@ -18,17 +19,24 @@ const maxSuggestions = 4
 
 // everydayWords lists the words and commands that administrators use for a subject.
 var everydayWords = map[string][]string{
+	AllChecksKeyword: {"check", "checks", "status", "doctor", "diagnose", "run", "validate", "verify"},
+
+	"access":      {"nginx", "webmail", "imap", "pop3", "login"},
 	"certificate": {"ssl", "openssl", "pem", "certs"},
 	"clock":       {"time", "date", "timedatectl", "chrony", "chronyc", "timesyncd"},
+	"directory":   {"openldap", "slapd"},
 	"dns":         {"dig", "nslookup", "resolvectl"},
-	"network":     {"reachability", "connectivity", "tracepath", "traceroute", "trace", "mtr"},
+	"mail":        {"postfix", "mta", "amavis", "mailq", "postqueue"},
+	"network":     {"ping", "reachability", "connectivity", "tracepath", "traceroute", "trace", "mtr"},
 	"repository":  {"repos", "repositories", "apt", "dnf", "yum"},
 	"s3":          {"minio"},
+	"services":    {"zmcontrol", "systemctl", "systemd"},
 	"storage":     {"df", "fstab", "volumes"},
 }
 
 // unknownNameError returns the error for a name that is none of the known ones, with what the user may have meant.
-func unknownNameError(suite checks.Suite, name string, known []string) error {
+// The valid names before it are in earlier.
+func unknownNameError(suite checks.Suite, name string, known, earlier []string) error {
 	noun, listCommand := "subject", "help subjects"
 	if strings.Contains(name, ".") {
 		noun, listCommand = "check", "list"
@@ -36,6 +44,12 @@ func unknownNameError(suite checks.Suite, name string, known []string) error {
 	message := fmt.Sprintf("unknown %s %q", noun, name)
 
 	suggestions := suggestNames(suite, name, known)
+	if command := suggestRemoteRun(earlier, name); command != "" && (len(suggestions) == 0 || looksLikeServers(name)) {
+		return fmt.Errorf("%s; to name a server, write %q", message, command)
+	}
+	if len(suggestions) > 0 && suggestions[0] == AllChecksKeyword {
+		suggestions = []string{`"carbonio-check all"`}
+	}
 	if phase := checks.Phase(strings.ToLower(name)); phase == checks.Preinstall || phase == checks.Health {
 		suggestions = slices.Insert(suggestions, 0, fmt.Sprintf(`"carbonio-check all --phase %s"`, phase))
 	}
@@ -57,6 +71,28 @@ func unknownNameError(suite checks.Suite, name string, known []string) error {
 func looksLikeHost(name string) bool {
 	_, err := netip.ParseAddr(name)
 	return strings.Count(name, ".") > 1 && (err == nil || platform.IsValidFQDN(name))
+}
+
+// looksLikeServers reports whether a word is more like a server, a list of servers or a URL than like a misspelled name.
+func looksLikeServers(word string) bool {
+	isNumbered := strings.TrimRight(word, "0123456789") != word
+	return looksLikeHost(word) || isNumbered || strings.ContainsAny(word, ",:")
+}
+
+// suggestRemoteRun returns the command that checks the last of the subjects on the given servers, or "" if there is none.
+func suggestRemoteRun(subjects []string, servers string) string {
+	if len(subjects) == 0 {
+		return ""
+	}
+
+	subject := subjects[len(subjects)-1]
+	for _, cluster := range remote.Clusters {
+		if cluster.Subject == subject {
+			cluster.ExampleServers = servers
+			return cluster.Example()
+		}
+	}
+	return remote.ExampleFor(subject)
 }
 
 // findMeantName returns the known name that a word stands for, abbreviates or misspells, or "".

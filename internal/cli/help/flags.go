@@ -17,6 +17,14 @@ const (
 	placeholderAnnotation = "help-placeholder"
 )
 
+// commonFlagsAnnotation is the key under which a command lists the names of its common flags.
+const commonFlagsAnnotation = "help-common-flags"
+
+// SetCommonFlags names the flags that the command's help lists first, and not again in their groups.
+func SetCommonFlags(cmd *cobra.Command, names ...string) {
+	cmd.Annotations = map[string]string{commonFlagsAnnotation: strings.Join(names, " ")}
+}
+
 // SetPlaceholder sets the name that the help shows for a flag's value. By default it is the word in backticks in the
 // flag's description.
 func SetPlaceholder(flags *pflag.FlagSet, flagName, placeholder string) {
@@ -36,8 +44,22 @@ func GroupFlags(flags *pflag.FlagSet, title string) {
 // GroupOf returns the title of a flag's group, or "".
 func GroupOf(flag *pflag.Flag) string { return strings.Join(flag.Annotations[groupAnnotation], "") }
 
-// flags adds a table for each group of the command's flags, and one for the flags without a group.
+// CommonFlags adds a table with the named flags of the command, in that order.
+func (p *Page) CommonFlags(cmd *cobra.Command, names ...string) {
+	var rows []Row
+	for _, name := range names {
+		if row := newFlagRow(cmd.Flags().Lookup(name)); !slices.Contains(rows, row) {
+			rows = append(rows, row)
+		}
+	}
+	p.Table("Common flags", rows)
+}
+
+// flags adds a table for the command's common flags, for each group of the others, and for those without a group.
 func (p *Page) flags(cmd *cobra.Command) {
+	common := strings.Fields(cmd.Annotations[commonFlagsAnnotation])
+	p.CommonFlags(cmd, common...)
+
 	var titles []string
 	var ungrouped []Row
 	rowsByTitle := map[string][]Row{}
@@ -46,7 +68,7 @@ func (p *Page) flags(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 		group := flag.Annotations[groupAnnotation]
 		switch {
-		case flag.Hidden || flag.Name == "help":
+		case flag.Hidden || flag.Name == "help" || slices.Contains(common, flag.Name):
 		case group == nil:
 			ungrouped = append(ungrouped, newFlagRow(flag))
 		default:
@@ -60,7 +82,7 @@ func (p *Page) flags(cmd *cobra.Command) {
 	for _, title := range titles {
 		p.Table(title, rowsByTitle[title])
 	}
-	if len(titles) > 0 {
+	if len(titles) > 0 || len(common) > 0 {
 		p.Table("Other flags", ungrouped)
 	} else {
 		p.Table("Flags", ungrouped)

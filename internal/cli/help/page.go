@@ -87,7 +87,7 @@ func (p *Page) Tables(tables []Table) {
 	for _, table := range tables {
 		if len(table.Rows) > 0 {
 			p.heading(table.Heading)
-			p.rows(table.Rows, min(textColumn, p.canvas.Width()/2))
+			p.rows(table.Rows, min(textColumn, p.canvas.Width()*2/5))
 		}
 	}
 }
@@ -110,17 +110,21 @@ func (p *Page) heading(text string) {
 	p.canvas.WriteParagraph(0, 0, terminal.Span{Text: text + ":", Style: terminal.StyleBold})
 }
 
-// Command adds the description, syntax, examples, flags and subcommands of a command.
-func (p *Page) Command(cmd *cobra.Command) {
-	p.Prose(strings.TrimSpace(cmp.Or(cmd.Long, AsSentence(cmd.Short))))
+// Introduction adds the description, the syntax and the examples of a command.
+func (p *Page) Introduction(description, syntax, examples string) {
+	p.Prose(strings.TrimSpace(description))
 
 	p.heading("Usage")
-	p.canvas.WriteParagraph(2, 4, terminal.Span{Text: cmd.UseLine()})
-	if cmd.Example != "" {
+	p.canvas.WriteParagraph(2, 4, terminal.Span{Text: syntax})
+	if examples != "" {
 		p.heading("Examples")
-		p.Prose(cmd.Example)
+		p.Prose(examples)
 	}
+}
 
+// Command adds the introduction, the flags and the subcommands of a command.
+func (p *Page) Command(cmd *cobra.Command) {
+	p.Introduction(cmp.Or(cmd.Long, AsSentence(cmd.Short)), cmd.UseLine(), cmd.Example)
 	p.flags(cmd)
 
 	// The overview lists the commands of the root.

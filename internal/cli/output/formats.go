@@ -1,10 +1,13 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report"
@@ -59,9 +62,32 @@ func findFormat[R any](formats []Format[R], name string) (Format[R], error) {
 		}
 	}
 
-	names := FormatNames(formats)
-	if suggestion := platform.NearestWord(name, names); suggestion != "" {
-		return Format[R]{}, fmt.Errorf("--output %q: did you mean %s?", name, suggestion)
+	return Format[R]{}, explainUnknownFormat(name, FormatNames(formats))
+}
+
+// formatsByExtension holds the formats whose files do not end in their name.
+var formatsByExtension = map[string]string{
+	"xml": "junit", "htm": "html", "md": "markdown", "txt": "tty", "log": "tty", "prom": "prometheus", "yml": "playbook", "sh": "script",
+}
+
+func explainUnknownFormat(typed string, known []string) error {
+	extension := strings.ToLower(typed[strings.LastIndex(typed, ".")+1:])
+	meant := cmp.Or(formatsByExtension[extension], extension)
+	isFile := strings.Contains(typed, ".")
+
+	switch {
+	case slices.Contains(known, meant) && isFile:
+		return fmt.Errorf("--output %q: name the format first, as in -o %s=%s", typed, meant, typed)
+	case slices.Contains(known, meant):
+		return fmt.Errorf("--output %q: did you mean %s?", typed, meant)
+	case slices.Contains(FormatNames(ReportFormats()), meant):
+		// Only the benchmarks lack some of the report's formats.
+		return fmt.Errorf("--output %q: this command has only %s; for a report with the speed, run carbonio-check s3 --benchmark -o %s",
+			typed, english.List(known), meant)
 	}
-	return Format[R]{}, fmt.Errorf("--output %q: expected one of %s", name, strings.Join(names, ", "))
+
+	if nearest := platform.NearestWord(typed, known); nearest != "" {
+		return fmt.Errorf("--output %q: did you mean %s?", typed, nearest)
+	}
+	return fmt.Errorf("--output %q: expected one of %s", typed, strings.Join(known, ", "))
 }

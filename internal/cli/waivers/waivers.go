@@ -12,6 +12,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -25,7 +27,7 @@ type waiverTableRow struct {
 }
 
 // WriteTable writes the waivers and maintenance windows in scope, sorted by their end,
-// and reports whether any of them has expired at the time now.
+// and reports whether any of them has expired at the time now. A pipe or a file gets one line for each.
 func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool, err error) {
 	rows := collectRows(scope)
 	if len(rows) == 0 {
@@ -34,22 +36,41 @@ func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool
 	}
 	slices.SortStableFunc(rows, func(a, b waiverTableRow) int { return a.until.End().Compare(b.until.End()) })
 
+	expired := len(xslices.Filter(rows, func(row waiverTableRow) bool { return row.hasExpired(now) }))
+	if _, isTerminal := terminal.AsLiveTerminal(w); isTerminal {
+		return expired > 0, writeForTerminal(w, rows, expired, now)
+	}
+
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "UNTIL\tLEFT\tCHECK\tTARGET\tREASON")
 	for _, row := range rows {
-		timeLeft := row.until.End().Sub(now)
-		anyExpired = anyExpired || timeLeft <= 0
-
-		cells := []string{
-			row.until.String(),
-			formatTimeLeft(timeLeft),
-			row.check,
-			terminal.SanitizeLine(strings.TrimSpace(row.target)),
-			terminal.SanitizeLine(row.reason),
-		}
-		fmt.Fprintln(table, strings.Join(cells, "\t"))
+		fmt.Fprintln(table, strings.Join([]string{row.until.String(), row.formatTimeLeft(now), row.check, row.target, row.reason}, "\t"))
 	}
-	return anyExpired, table.Flush()
+	return expired > 0, table.Flush()
+}
+
+// writeForTerminal writes each row as two wrapped lines, because a table with the reasons is wider than a terminal.
+func writeForTerminal(w io.Writer, rows []waiverTableRow, expired int, now time.Time) error {
+	canvas := terminal.NewCanvas(terminal.Detect(w))
+	for _, row := range rows {
+		end := terminal.Span{Text: fmt.Sprintf("  until %s (%s left)", row.until, row.formatTimeLeft(now))}
+		if row.hasExpired(now) {
+			end = terminal.Span{Text: fmt.Sprintf("  expired on %s", row.until), Style: terminal.StyleRed}
+		}
+
+		canvas.WriteParagraph(0, 2, terminal.Span{Text: strings.TrimSpace(row.check + " " + row.target), Style: terminal.StyleBold}, end)
+		canvas.WriteParagraph(2, 2, terminal.Span{Text: row.reason})
+	}
+
+	conclusion := "None has expired."
+	if expired > 0 {
+		conclusion = fmt.Sprintf("%d of %d %s expired.", expired, len(rows), english.ByCount(expired, "has", "have"))
+	}
+	canvas.WriteNewline()
+	canvas.WriteParagraph(0, 0, terminal.Span{Text: conclusion, Style: terminal.StyleBold})
+
+	_, err := w.Write(canvas.Bytes())
+	return err
 }
 
 func collectRows(scope checks.Scope) []waiverTableRow {
@@ -70,13 +91,19 @@ func collectRows(scope checks.Scope) []waiverTableRow {
 			reason: window.Reason,
 		})
 	}
+
+	for row := range xslices.Pointers(rows) {
+		row.target, row.reason = terminal.SanitizeLine(strings.TrimSpace(row.target)), terminal.SanitizeLine(row.reason)
+	}
 	return rows
 }
 
 // formatTimeLeft returns the time until a waiver expires, or "expired".
-func formatTimeLeft(timeLeft time.Duration) string {
-	if timeLeft <= 0 {
+func (r waiverTableRow) formatTimeLeft(now time.Time) string {
+	if r.hasExpired(now) {
 		return "expired"
 	}
-	return amount.Age(timeLeft).String()
+	return amount.Age(r.until.End().Sub(now)).String()
 }
+
+func (r waiverTableRow) hasExpired(now time.Time) bool { return !r.until.End().After(now) }
