@@ -10,6 +10,7 @@ description: Each line has a host, its task, the state of the task, and the erro
 
 import json
 import os
+import sys
 
 from ansible import context
 from ansible.parsing.vault import PromptVaultSecret
@@ -20,6 +21,11 @@ class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
     CALLBACK_NAME = "carbonio.check.progress"
+
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
+        # Ansible prints the stages that the action plugin announces, and would keep them in its buffer.
+        sys.stdout.reconfigure(line_buffering=True)
 
     def set_play_context(self, play_context):
         self.passwords = {"ask_pass": play_context.password, "become_ask_pass": play_context.become_pass}

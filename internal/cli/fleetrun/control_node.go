@@ -81,7 +81,7 @@ func (r *controlNodeRun) observeEarly(ctx context.Context) error {
 
 	// An empty list would select all checks.
 	if checkIDs := slices.Concat(r.earlyIDs, r.certificateCheckIDs()); len(checkIDs) > 0 {
-		r.early, err = r.observe(ctx, checkIDs, nil)
+		r.early, err = r.observe(ctx, checkIDs)
 	}
 	return err
 }
@@ -107,6 +107,14 @@ func (r *controlNodeRun) certificateCheckIDs() []string {
 func (r *controlNodeRun) finish(
 	ctx context.Context, sent *platform.Inventory, visits map[string]control.Visit,
 ) (runner.Node, error) {
+	// A node that SSH could not reach is tried once more, which can take as long as the play.
+	progress, stopProgress := r.env.StartProgress()
+	defer stopProgress()
+	if progress != nil {
+		progress.Start(0)
+		progress.Began("the checks of the control node")
+	}
+
 	defer context.AfterFunc(ctx, r.cancelEarly)()
 	<-r.earlyDone
 	if r.err != nil {
@@ -117,12 +125,7 @@ func (r *controlNodeRun) finish(
 	own.Evaluated = sent.Evaluated
 	own.Excluded = sent.Excluded
 	control.FleetVisits.Set(&r.scope.Inputs, visits)
-
-	// These probes try the nodes that have failed once more, which can take as long as the play.
-	progress, stopProgress := r.env.StartProgress()
-	defer stopProgress()
-
-	node, err := r.observe(ctx, r.lateIDs, progress)
+	node, err := r.observe(ctx, r.lateIDs)
 	if err != nil {
 		return runner.Node{}, err
 	}
@@ -139,13 +142,13 @@ func (r *controlNodeRun) stop() {
 	<-r.earlyDone
 }
 
-func (r *controlNodeRun) observe(ctx context.Context, checkIDs []string, progress runner.Progress) (runner.Node, error) {
+func (r *controlNodeRun) observe(ctx context.Context, checkIDs []string) (runner.Node, error) {
 	selection, err := runner.Select(r.env.Suite, checkIDs)
 	if err != nil {
 		return runner.Node{}, err
 	}
 
-	options := runner.Options{Parallel: r.opts.Parallel, Timeout: r.opts.Timeout, Tool: r.env.Version, Progress: progress}
+	options := runner.Options{Parallel: r.opts.Parallel, Timeout: r.opts.Timeout, Tool: r.env.Version}
 	return runner.ObserveNode(ctx, r.env.Suite, selection, r.scope, r.host, options, r.started), nil
 }
 
