@@ -120,6 +120,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 		{Name: "--servers HOST,…", Text: "Check kafka, postgres or ldap from any machine"},
 		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
 		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
+		{Name: "--state DIR", Text: "Keep the runs of --changes in DIR, where history reads them"},
 		{Name: "--brief, -v", Text: "Show only the summary, or more details"},
 	})
 

@@ -32,8 +32,10 @@ Use --max-age to monitor whether the scheduled runs still take place. The comman
 prints nothing if the last run is recent enough. It exits with status 1 if the last run
 is too old, is dated in the future, or is missing. A run of any timer counts. The fleet
 timer keeps its runs in /var/lib/carbonio-check-fleet.`,
-		Example: "  carbonio-check history\n  carbonio-check history --max-age 26h || echo 'carbonio-check no longer runs'",
-		Args:    cobra.NoArgs,
+		Example: `  carbonio-check history
+  carbonio-check history --state /var/lib/carbonio-check-fleet
+  carbonio-check history --max-age 26h || echo 'carbonio-check no longer runs'`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("max-age") {
 				return checkLastRunAge(newCommandEnv(cmd, suite), stateDir, maxAge)
@@ -43,6 +45,7 @@ timer keeps its runs in /var/lib/carbonio-check-fleet.`,
 	}
 
 	addStateDirFlag(cmd, &stateDir)
+	cmd.Flags().Lookup("state").Usage = "Read the earlier runs from `DIR`"
 	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "Only check that the last run is no older than `DURATION`")
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "Show every run and every value")
 	return cmd

@@ -62,7 +62,7 @@ var screenCases = []screenCase{
 	{line: "judge stopped.tar.gz --changes --state state", answer: `^NOT READY`},
 	{line: "diff healthy.json stopped.json", answer: `^WORSE: `},
 	{line: "diff stopped.json healthy.json", answer: `^NOT WORSE: `},
-	{line: "history --state state", answer: `^\d+ of \d+ runs had an outage\. No value is getting worse\.$`},
+	{line: "history --state state", answer: `^1 outage, in 1 of 2 runs\.\nNo value is getting worse\.$`},
 	{line: "explain storage.space", answer: `policy.space_free: 10 percent$`},
 	{line: "explain all --verbose", answer: `https://`},
 	{line: "waivers -c config.yaml", answer: `^1 of 2 has expired`, isListInPipe: true},

@@ -5,6 +5,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,7 +50,7 @@ func explainArgumentErrors(validate cobra.PositionalArgs) cobra.PositionalArgs {
 		case validate(cmd, args) == nil:
 			return nil
 		case validate(cmd, nil) == nil:
-			return fmt.Errorf("unexpected argument %q: this command takes only flags; see %s", args[0], describeHelpCommand(cmd))
+			return explainUnexpectedArgument(cmd, args[0])
 		}
 
 		example, _, _ := strings.Cut(strings.TrimSpace(cmd.Example), "\n")
@@ -58,6 +59,20 @@ func explainArgumentErrors(validate cobra.PositionalArgs) cobra.PositionalArgs {
 		}
 		return fmt.Errorf("expected %q, as in %q", cmd.Use, example)
 	}
+}
+
+// explainUnexpectedArgument returns the error of a command that takes only flags. A path probably lacks its flag.
+func explainUnexpectedArgument(cmd *cobra.Command, argument string) error {
+	if info, err := os.Stat(argument); err == nil {
+		meant := "config"
+		if info.IsDir() {
+			meant = "state"
+		}
+		if cmd.Flags().Lookup(meant) != nil {
+			return fmt.Errorf("unexpected argument %q: write --%s %s", argument, meant, argument)
+		}
+	}
+	return fmt.Errorf("unexpected argument %q: this command takes only flags; see %s", argument, describeHelpCommand(cmd))
 }
 
 func explainFlagError(cmd *cobra.Command, err error) error {

@@ -46,6 +46,8 @@ func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
 		"s3 https://s3.example.org": `"carbonio-check s3 --endpoint `,
 		"s3bench -o junit":          "carbonio-check s3 --benchmark -o junit",
 		"diff a.json":               `"carbonio-check diff before.json after.json"`,
+		"history testdata":          "write --state testdata",
+		"waivers main.go":           "write --config main.go",
 		"history --json":            "see carbonio-check history --help",
 	} {
 		assert.Contains(t, refusalOf(t, newTestCommand(t), strings.Fields(line)...), want, line)

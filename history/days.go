@@ -63,3 +63,6 @@ func (r Run) isKnownComplete() bool {
 func (r Run) countResults() int {
 	return r.Summary.Pass + r.Summary.Warn + r.Summary.Fail + r.Summary.Skip + r.Summary.Unknown
 }
+
+// checksAsMuchAs reports whether the run has nearly that many results. A failure blocks some, so equal runs differ a little.
+func (r Run) checksAsMuchAs(results int) bool { return r.countResults() >= results*9/10 }

@@ -80,6 +80,12 @@ func lookUpMetric(suite checks.Suite, name string) (declared *checks.Metric, tit
 	return nil, name
 }
 
+// subject returns the name of the metric's module, with which the metric's own name starts.
+func (v followedValue) subject() string {
+	subject, _, _ := strings.Cut(v.Metric, "_")
+	return subject
+}
+
 func withCourse(values []followedValue, wanted course) []followedValue {
 	return xslices.Filter(values, func(value followedValue) bool { return value.course == wanted })
 }

@@ -37,7 +37,9 @@ func WriteTerminalWithSuite(w io.Writer, runs []Run, term terminal.Terminal, sui
 	}
 
 	page.WriteNewline()
-	page.WriteParagraph(0, 0, terminal.Span{Text: past.Conclusion, Style: terminal.StyleBold})
+	for _, sentence := range past.Conclusion {
+		page.WriteParagraph(0, 0, terminal.Span{Text: sentence, Style: terminal.StyleBold})
+	}
 
 	_, err := w.Write(page.Bytes())
 	return err

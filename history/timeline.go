@@ -23,6 +23,8 @@ const (
 	maxStripMarks = 30
 	// maxNamedNodes is how many nodes of a problem are named. More are counted.
 	maxNamedNodes = 2
+	// maxNamedGaps is the same for the days without a run.
+	maxNamedGaps = 2
 
 	runTimeFormat = "2006-01-02 15:04"
 )
@@ -35,15 +37,18 @@ func newTimeline(runs []Run, values []followedValue, isVerbose bool) timeline.Ti
 	}
 
 	past := timeline.Timeline{Lines: xslices.Map(listed, Run.toLine), Omitted: len(runs) - len(listed)}
+	inStrip := runs
 	if len(runs) <= maxStripMarks {
 		past.Unit = "run"
 		past.Strip = xslices.Map(runs, func(run Run) timeline.Mark { return newMark(run.Started, run.severity()) })
 	} else {
 		past.Unit = "day"
 		past.Strip = markDays(runs)
+		inStrip = xslices.Filter(runs, func(run Run) bool { return !run.Started.Before(firstDayOfStrip(runs)) })
 	}
 
-	past.Conclusion = countFailures(past) + " " + countWorseValues(values)
+	sentences := []string{countFailures(past, countOutages(inStrip)), describeGaps(past), describeWorseValues(values)}
+	past.Conclusion = slices.DeleteFunc(sentences, func(sentence string) bool { return sentence == "" })
 	return past
 }
 
@@ -138,32 +143,58 @@ func (r Run) countProblems() []string {
 	return []string{strings.Join(counts, ", ")}
 }
 
-// countFailures returns a sentence such as "2 of 30 days had an outage."
-func countFailures(past timeline.Timeline) string {
-	checked := xslices.Filter(past.Strip, func(mark timeline.Mark) bool { return mark.Status != checks.Skip })
-	failures := xslices.Filter(checked, func(mark timeline.Mark) bool { return mark.Status == checks.Fail })
-	outages := xslices.Filter(failures, func(mark timeline.Mark) bool { return mark.IsOutage })
-	total := english.Count(len(checked), past.Unit)
+// countOutages returns how many separate outages the runs have found. One ends with a run that has found none, although it
+// has looked for outages, or has checked about as much as the run that found it.
+func countOutages(runs []Run) int {
+	count := 0
+	var finder *Run
+	for run := range xslices.Pointers(runs) {
+		switch isOutage := run.severity() == severityOutage; {
+		case isOutage && finder == nil:
+			count++
+			finder = run
+		case !isOutage && finder != nil && (run.OnlyOutages || run.checksAsMuchAs(finder.countResults())):
+			finder = nil
+		}
+	}
+	return count
+}
 
-	switch others := len(failures) - len(outages); {
-	case len(failures) == 0:
+// countFailures returns a sentence such as "2 outages, in 3 of 30 days."
+func countFailures(past timeline.Timeline, outages int) string {
+	failed := xslices.Filter(past.Strip, func(mark timeline.Mark) bool { return mark.Status == checks.Fail })
+	down := len(xslices.Filter(failed, func(mark timeline.Mark) bool { return mark.IsOutage }))
+	total := english.Count(len(past.Strip), past.Unit)
+
+	switch others := len(failed) - down; {
+	case len(failed) == 0:
 		return "No failure in " + total + "."
-	case len(outages) == 0:
-		return fmt.Sprintf("%d of %s had a failure.", others, total)
+	case down == 0:
+		return fmt.Sprintf("Failures in %d of %s.", others, total)
 	case others == 0:
-		return fmt.Sprintf("%d of %s had an outage.", len(outages), total)
+		return fmt.Sprintf("%s, in %d of %s.", english.Count(outages, "outage"), down, total)
 	default:
-		return fmt.Sprintf("%d of %s had an outage, and %d had another failure.", len(outages), total, others)
+		return fmt.Sprintf("%s, in %d of %s, and other failures in %d more.", english.Count(outages, "outage"), down, total, others)
 	}
 }
 
-func countWorseValues(values []followedValue) string {
-	switch worse := len(withCourse(values, gettingWorse)); {
+// describeGaps returns a sentence with the dates on which nothing was checked, or "".
+func describeGaps(past timeline.Timeline) string {
+	gaps := xslices.Filter(past.Strip, func(mark timeline.Mark) bool { return mark.Status == checks.Skip })
+	if len(gaps) == 0 || past.Unit != "day" {
+		return ""
+	}
+	return "Nothing was checked on " + english.ListUpTo(xslices.Map(gaps, func(mark timeline.Mark) string { return mark.Date }), maxNamedGaps) + "."
+}
+
+func describeWorseValues(values []followedValue) string {
+	subjects := xslices.SortedUnique(xslices.Map(withCourse(values, gettingWorse), followedValue.subject))
+
+	switch {
 	case len(values) == 0:
 		return "There are no trends yet."
-	case worse == 0:
+	case len(subjects) == 0:
 		return "No value is getting worse."
-	default:
-		return english.Count(worse, "value") + english.ByCount(worse, " is", " are") + " getting worse."
 	}
+	return "Getting worse: " + english.List(subjects) + "."
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -105,6 +106,32 @@ func TestFlappingKeepsTheDays(t *testing.T) {
 	store, dir := fillStore(t, append(days, flapping[:len(flapping)-1]...))
 	require.NoError(t, store.Save(flapping[len(flapping)-1]))
 	assert.Equal(t, startTimes(append(days, flapping[2*maxStoredTurns:]...)), readStartTimes(t, dir))
+}
+
+func TestConclusions(t *testing.T) {
+	// Each letter is a run, a day after the last: Complete, a Few checks, or a Gap of a day. A small letter has an outage.
+	for pattern, want := range map[string]string{
+		"CCC":                                   "No failure in 3 runs.",
+		"CcFcC":                                 "1 outage, in 2 of 5 runs.",
+		"CcCcC":                                 "2 outages, in 2 of 5 runs.",
+		"fFf":                                   "2 outages, in 2 of 3 runs.",
+		"cCCC" + strings.Repeat("C", 28) + "GC": "No failure in 30 days. Nothing was checked on 2027-01-02.",
+	} {
+		var runs []Run
+		for i, letter := range pattern {
+			newRun := map[rune]func(time.Time, ...Measurement) Run{'C': newCompleteRun, 'F': newPartialRun}[unicode.ToUpper(letter)]
+			if newRun == nil {
+				continue
+			}
+
+			run := newRun(firstNight.AddDate(0, 0, i))
+			if unicode.IsLower(letter) {
+				run = withOutage(run, "Postfix is stopped")
+			}
+			runs = append(runs, run)
+		}
+		assert.Equal(t, want+" There are no trends yet.", strings.Join(newTimeline(runs, nil, false).Conclusion, " "), pattern)
+	}
 }
 
 func followOneValue(suite checks.Suite, metric string, values []float64) followedValue {

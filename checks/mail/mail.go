@@ -102,7 +102,7 @@ var (
 		"Warn if one account, or one client without a login, has written to more different external recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
-			"With the default, their refusals do not count here.")
+			"With the default, it is not enough that they all refuse the same few messages.")
 )
 
 const day = 24 * time.Hour

@@ -11,8 +11,8 @@ type Timeline struct {
 	// Lines describe the runs that matter, the oldest first. Omitted counts the others.
 	Lines   []Line
 	Omitted int
-	// Conclusion counts the outages and failures in the strip, and the values that are getting worse.
-	Conclusion string
+	// Conclusion has a sentence each on the failures in the strip, on its gaps, and on what is getting worse.
+	Conclusion []string
 }
 
 // A Mark is the result of a run, or the worst result of a day.
