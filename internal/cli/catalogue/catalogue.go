@@ -71,16 +71,20 @@ func writeExplanation(w io.Writer, check *checks.Check, settings []checks.Settin
 		writeLabelledText(w, "limits", formatList(check.Limits))
 		writeLabelledText(w, "source", formatSources(check.Sources))
 	} else {
-		writeLabelledText(w, "more", "--verbose adds "+describeVerboseParts(check))
+		writeLabelledText(w, "more", describeFurtherHelp(check, settings))
 	}
 	writeLabelledText(w, "defaults", formatSettings(settings))
 }
 
-func describeVerboseParts(check *checks.Check) string {
+func describeFurtherHelp(check *checks.Check, settings []checks.SettingInfo) string {
+	text := "--verbose adds the check's limits and sources"
 	if len(check.Limits) == 0 {
-		return "the check's sources"
+		text = "--verbose adds the check's sources"
 	}
-	return "the check's limits and sources"
+	if len(settings) > 0 {
+		text += "\nto change a default, see man carbonio-check.yaml"
+	}
+	return text
 }
 
 func formatSources(sources []platform.Source) string {
