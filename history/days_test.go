@@ -103,6 +103,21 @@ func TestAWrongClockWipesNothing(t *testing.T) {
 	assert.Equal(t, startTimes(runs), readStartTimes(t, dir))
 }
 
+func TestUnreadableDaysStayUntilTheirTime(t *testing.T) {
+	runs := newRunsEvery(day, maxStoredRuns+maxStoredDays+3, firstNight, newCompleteRun)
+	store, dir := fillStore(t, runs[:len(runs)-1])
+	const oldest, inBetween, justAged = 1, 100, maxStoredDays + 3
+	path := func(number int) string { return filepath.Join(dir, fmt.Sprintf(runFileNameFormat, number)) }
+	for _, number := range []int{oldest, inBetween, justAged} {
+		require.NoError(t, os.Truncate(path(number), 0))
+	}
+
+	require.NoError(t, store.Save(runs[len(runs)-1]))
+	assert.NoFileExists(t, path(oldest))
+	assert.FileExists(t, path(inBetween))
+	assert.NoFileExists(t, path(justAged))
+}
+
 func TestAForecastReadsOnlyItsDays(t *testing.T) {
 	const lastDay = maxStoredTurns + 49
 	runs := newRunsEvery(24*time.Hour, lastDay+1, firstNight, newCompleteRun)

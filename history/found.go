@@ -47,43 +47,64 @@ func (r Run) severity() severity {
 	return severityPassed
 }
 
+// severityOf returns how serious a problem is. An unknown result or a warning may have harmed users too.
 func severityOf(found news.Sighting) severity {
 	switch {
-	case found.Status == checks.Warn:
-		return severityWarning
-	case found.Status == checks.Unknown:
-		return severityUnknown
 	case found.Harm.IsOutage():
 		return severityOutage
 	case found.Harm == news.Degraded:
 		return severityDegraded
+	case found.Status == checks.Warn:
+		return severityWarning
+	case found.Status == checks.Unknown:
+		return severityUnknown
 	}
 	return severityFailed
 }
 
-// listSightings returns the problems that follow from no other, the most serious first. Those with the same words count as one.
+// listSightings returns the incidents of the problems, the most serious first. Those with the same words count as one.
 func listSightings(problems []report.Known) []news.Sighting {
-	var sightings []news.Sighting
-	indexes := map[string]int{}
+	var entries []string
+	byEntry := map[string][]report.Known{}
 	for _, problem := range problems {
-		if problem.News.IsSecondary {
-			continue
+		entry := cmp.Or(problem.Entry, problem.Key())
+		if byEntry[entry] == nil {
+			entries = append(entries, entry)
 		}
-
-		// Releases up to 0.5.0 stored no headline.
-		found := news.Sighting{Headline: cmp.Or(problem.News.Headline.Problem, problem.Check), Status: problem.Status, Harm: problem.News.Harm}
-		key := found.Headline + "\x00" + string(found.Status) + "\x00" + string(found.Harm)
-		if _, isListed := indexes[key]; !isListed {
-			indexes[key] = len(sightings)
-			sightings = append(sightings, found)
-		}
-
-		listed := &sightings[indexes[key]]
-		listed.Nodes = xslices.SortedUnique(slices.Concat(listed.Nodes, problem.News.Nodes))
+		byEntry[entry] = append(byEntry[entry], problem)
 	}
 
+	sightings := xslices.Map(entries, func(entry string) news.Sighting { return newSighting(byEntry[entry]) })
 	slices.SortStableFunc(sightings, func(a, b news.Sighting) int { return cmp.Compare(severityOf(b), severityOf(a)) })
-	return sightings
+
+	var merged []news.Sighting
+	for _, found := range sightings {
+		if i := slices.IndexFunc(merged, func(other news.Sighting) bool { return other.Headline == found.Headline }); i >= 0 {
+			merged[i].Nodes = xslices.SortedUnique(slices.Concat(merged[i].Nodes, found.Nodes))
+		} else {
+			merged = append(merged, found)
+		}
+	}
+	return merged
+}
+
+// newSighting names an incident after its head, as the report does. It is as serious as the worst of its problems.
+func newSighting(incident []report.Known) news.Sighting {
+	head := incident[max(0, slices.IndexFunc(incident, report.Known.IsHead))]
+
+	// Releases up to 0.5.0 stored no headline.
+	found := news.Sighting{Headline: cmp.Or(head.News.Headline.Problem, head.Check), Status: head.Status, Harm: head.News.Harm}
+	for _, problem := range incident {
+		if problem.Status == checks.Fail {
+			found.Status = checks.Fail
+		}
+		if problem.News.Headline == head.News.Headline {
+			found.Nodes = append(found.Nodes, problem.News.Nodes...)
+		}
+	}
+
+	found.Nodes = xslices.SortedUnique(found.Nodes)
+	return found
 }
 
 // recoverSightings fills in Found for a run of a release up to 0.8.0. If the run's changes were shown, its open problems
@@ -94,5 +115,8 @@ func (r *Run) recoverSightings() {
 	}
 
 	counts := map[checks.Status]int{checks.Fail: r.Summary.Fail, checks.Unknown: r.Summary.Unknown, checks.Warn: r.Summary.Warn}
-	r.Found = listSightings(xslices.Filter(r.OpenIncidents(), func(problem report.Known) bool { return counts[problem.Status] > 0 }))
+	own := xslices.Filter(r.Problems, func(problem Problem) bool {
+		return slices.Contains(present, problem.stateAt(r.Started)) && counts[problem.Status] > 0
+	})
+	r.Found = listSightings(xslices.Map(own, func(problem Problem) report.Known { return problem.Known }))
 }

@@ -361,15 +361,23 @@ func (s *Store) pruneBySize(names []string) error {
 	return s.removeFiles(excess)
 }
 
-// listSpareFiles returns the run files that are unreadable, or are among neither the days nor the turns to keep, the oldest first.
+// listSpareFiles returns the run files that are among neither the days nor the turns to keep, the oldest first.
+//
+// An unreadable file is spare if it is among the newest few, or older than all runs of a full store. Any other was once
+// worth keeping, and a passing fault must not wipe the history.
 func (s *Store) listSpareFiles(names []string) []string {
-	runs, readable, _ := readSummaries(s.dir, names)
+	const newestFew = 5 // Each save adds one, but some may have been killed before they pruned.
 
-	isKept := map[string]bool{}
-	for _, i := range slices.Concat(lastOf(findDailyRuns(runs), maxStoredDays), lastOf(findTurns(runs), maxStoredTurns)) {
-		isKept[readable[i]] = true
-	}
-	return xslices.Filter(names, func(name string) bool { return !isKept[name] })
+	runs, readable, _ := readSummaries(s.dir, names)
+	kept := xslices.SortedUnique(slices.Concat(lastOf(findDailyRuns(runs), maxStoredDays), lastOf(findTurns(runs), maxStoredTurns)))
+	keptNames := xslices.Map(kept, func(i int) string { return readable[i] })
+
+	return xslices.Filter(names, func(name string) bool {
+		if slices.Contains(readable, name) {
+			return !slices.Contains(keptNames, name)
+		}
+		return slices.Contains(lastOf(names, newestFew), name) || len(kept) >= maxStoredDays && name < keptNames[0]
+	})
 }
 
 func (s *Store) removeFiles(names []string) error {

@@ -112,14 +112,14 @@ func (r Run) toLine() timeline.Line {
 	return line
 }
 
-// describeSighting returns a problem's headline, followed by its nodes if the run has checked more than this one.
+// describeSighting returns a problem's headline, after its nodes if the run has checked more than this one.
 func (r Run) describeSighting(found news.Sighting) string {
 	text := found.Headline
 	switch {
 	case len(found.Nodes) > maxNamedNodes:
-		text += " (" + english.Count(len(found.Nodes), "node") + ")"
+		text = english.Count(len(found.Nodes), "node") + ": " + text
 	case len(found.Nodes) > 0 && !slices.Equal(found.Nodes, r.Nodes):
-		text += " (" + strings.Join(xslices.Map(found.Nodes, english.ShortenNodeName), ", ") + ")"
+		text = english.List(xslices.Map(found.Nodes, english.ShortenNodeName)) + ": " + text
 	}
 	return terminal.SanitizeLine(text)
 }

@@ -235,6 +235,6 @@ func TestALineNamesTheNodesAndCountsWhatDoesNotFit(t *testing.T) {
 		require.NoError(t, WriteTerminal(&screen, []Run{run}, term))
 		return screen.String()
 	}
-	assert.Contains(t, draw(terminal.Terminal{Width: 80}), "\n  ✗ 2026-12-01 03:00  outage  Postfix is stopped (mta1); 2 more\n")
-	assert.Contains(t, draw(terminal.Terminal{Width: 200}), "(mta1); the clock is �[2Jwrong (3 nodes); a disk is short of space\n")
+	assert.Contains(t, draw(terminal.Terminal{Width: 80}), "\n  ✗ 2026-12-01 03:00  outage  mta1: Postfix is stopped; 2 more\n")
+	assert.Contains(t, draw(terminal.Terminal{Width: 200}), "stopped; 3 nodes: the clock is �[2Jwrong; a disk is short of space\n")
 }

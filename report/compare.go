@@ -119,6 +119,9 @@ func nameEntryAfter(head *Result) string {
 	return strings.TrimSpace(head.ref().String() + " " + head.Vantage)
 }
 
+// IsHead reports whether the problem is known to head its entry.
+func (k Known) IsHead() bool { return k.Entry == nameEntryAfter(&k.Result) }
+
 // WasHead reports whether the problem is known to have headed its entry in the earlier run.
 func (c Change) WasHead() bool { return c.earlierEntry == nameEntryAfter(&c.Result) }
 
