@@ -275,18 +275,11 @@ func listConnections(t *testing.T) []*connectionRow {
 func (r *connectionRow) add(port platform.Port) {
 	numbers, protocol, _ := strings.Cut(port.String(), "/")
 	if protocol == "udp" {
-		r.UDP = appendOnce(r.UDP, numbers)
+		r.UDP = xslices.AppendMissing(r.UDP, numbers)
 	} else {
-		r.TCP = appendOnce(r.TCP, numbers)
+		r.TCP = xslices.AppendMissing(r.TCP, numbers)
 	}
-	r.Purposes = appendOnce(r.Purposes, port.Purpose)
-}
-
-func appendOnce(list []string, item string) []string {
-	if slices.Contains(list, item) {
-		return list
-	}
-	return append(list, item)
+	r.Purposes = xslices.AppendMissing(r.Purposes, port.Purpose)
 }
 
 // findPortOfRule returns the port that a number in the rule stands for, in any release.

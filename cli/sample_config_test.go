@@ -35,7 +35,7 @@ func TestConfigurationSample(t *testing.T) {
 
 	sections := []string{""} // The settings without a section come first.
 	for _, info := range listFileSettings(suite) {
-		sections = appendOnce(sections, sectionOf(info))
+		sections = xslices.AppendMissing(sections, sectionOf(info))
 	}
 
 	sample := sampleConfigHeader

@@ -183,7 +183,7 @@ func describePeriod(period time.Duration) string {
 	return amount.Age(period).String()
 }
 
-// describeForecast returns when a file system that is getting worse will be full, or "".
+// describeForecast returns when a file system whose free space has moved will be full, or "".
 func (v followedValue) describeForecast() string {
 	if v.Metric != growth.Metric || v.course == steady {
 		return ""
