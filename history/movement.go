@@ -55,12 +55,7 @@ func followValues(runs []Run, suite checks.Suite) []followedValue {
 		}
 
 		value := followedValue{Trend: trend, place: trend.describePlace(runs[len(runs)-1].Nodes)}
-		if last := len(values) - 1; last >= 0 && values[last].Metric == trend.Metric {
-			value.declared, value.title = values[last].declared, values[last].title
-		} else {
-			value.declared, value.title = lookUpMetric(suite, trend.Metric)
-		}
-
+		value.declared, value.title = lookUpMetric(suite, trend.Metric)
 		value.course = value.findCourse()
 		values = append(values, value)
 	}

@@ -73,9 +73,8 @@ func (v probingNode) exclusionOf(
 			return exclusion{reason: "can be checked only on the node itself"}
 		}
 	}
-	if reason := phaseSkipReason(check, scope, v.Vantage); reason != "" {
-		isBlocked := v.Stage == stage.Unfinished && slices.Contains(check.Phases, checks.Health)
-		return exclusion{reason: reason, isForOthers: !isBlocked}
+	if excluded := exclusionByPhase(check, scope, v.Vantage); excluded.reason != "" {
+		return excluded
 	}
 
 	if reason := scenarioSkipReason(check, scope); reason != "" && !isSkippedByTarget(check, scope) {
@@ -133,24 +132,23 @@ func isSkippedByTarget(check *checks.Check, scope checks.Scope) bool {
 		slices.Contains(check.Scenarios, checks.MultiServer) && !slices.Contains(check.Scenarios, checks.SingleServer)
 }
 
-// phaseSkipReason returns why the check does not apply in the node's phase, such as before the installation.
-// It returns "" if the check applies.
-func phaseSkipReason(check *checks.Check, scope checks.Scope, vantage checks.Vantage) string {
+// exclusionByPhase returns why the check does not apply in the node's phase, such as before the installation.
+func exclusionByPhase(check *checks.Check, scope checks.Scope, vantage checks.Vantage) exclusion {
 	switch {
 	case len(check.Phases) == 0, slices.Contains(check.Phases, vantage.Phase):
-		return ""
+		return exclusion{}
 	case vantage.Stage.IsPartial() && check.ReportsStage == vantage.Stage:
-		return ""
+		return exclusion{}
 	case vantage.Stage == stage.Unfinished && slices.Contains(check.Phases, checks.Health):
-		return "the installation is not finished"
+		return exclusion{reason: "the installation is not finished"}
 	case vantage.Stage != stage.Unfinished && vantage.Phase != checks.Health:
-		return "Carbonio is not installed yet"
+		return exclusion{reason: "Carbonio is not installed yet", isForOthers: true}
 	case !slices.Contains(check.Phases, checks.Upgrade):
-		return "applies only before installation"
+		return exclusion{reason: "applies only before installation", isForOthers: true}
 	case scope.Upgrade.IsZero():
-		return "applies only before an upgrade (--phase upgrade --to RELEASE)"
+		return exclusion{reason: "applies only before an upgrade (--phase upgrade --to RELEASE)", isForOthers: true}
 	}
-	return ""
+	return exclusion{}
 }
 
 // PredictSkipReasons returns the reason for each selected check that a run on this machine would skip.

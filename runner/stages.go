@@ -33,7 +33,7 @@ func (s Selection) withStageChecks(suite checks.Suite, scope checks.Scope) Selec
 
 		hasChecks := func(name string, node checks.Vantage) bool {
 			return slices.ContainsFunc(suite.Checks(), func(check *checks.Check) bool {
-				return namesIncludeCheck([]string{name}, check.ID) && phaseSkipReason(check, scope, node) == ""
+				return namesIncludeCheck([]string{name}, check.ID) && exclusionByPhase(check, scope, node).reason == ""
 			})
 		}
 		isLeftEmpty := func(name string) bool {

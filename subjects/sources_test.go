@@ -24,11 +24,13 @@ func TestChecksCiteTheirSettings(t *testing.T) {
 
 		var cited []string
 		for _, check := range module.Checks {
+			named := cite.SettingNames(check.Sources)
+			assert.Subset(t, keys, named, check.ID)
+			cited = append(cited, named...)
+
 			for _, source := range check.Sources {
-				if source.Address == cite.SettingsAddress || strings.Contains(source.Title, "can be changed") {
-					named := strings.Split(source.Detail, ", ")
-					assert.Subset(t, keys, named, check.ID)
-					cited = append(cited, named...)
+				if source.Address != cite.SettingsAddress {
+					assert.NotContains(t, source.Title, "can be changed", check.ID)
 				}
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
@@ -191,7 +192,7 @@ func (j loginsJudge) wasRestarted(s loginStreak) bool {
 	}[s.Component]
 
 	for result := range loginsProbe.Results(j.observations) {
-		units := []string{programs.Mailbox.Unit, programs.LDAP.Unit, initScriptUnit}
+		units := []string{programs.Mailbox.Unit, programs.LDAP.Unit, runstate.InitScript.Unit}
 		if result.Vantage == s.node {
 			units = append(units, ownUnits...)
 		}
@@ -208,7 +209,7 @@ func (j loginsJudge) wasRestarted(s loginStreak) bool {
 func (j loginsJudge) wasMailboxRestarting(failed streak.Streak) bool {
 	for result := range loginsProbe.Results(j.observations) {
 		data, _ := result.Data()
-		for _, started := range []time.Time{data.Started[programs.Mailbox.Unit], data.Started[initScriptUnit]} {
+		for _, started := range []time.Time{data.Started[programs.Mailbox.Unit], data.Started[runstate.InitScript.Unit]} {
 			if failed.First.After(started.Add(-maxRestartTime)) && failed.Last.Before(started.Add(warmUpTime)) {
 				return true
 			}

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/lazyregexp"
@@ -183,7 +184,10 @@ func readLogins(
 
 // findStartTimes returns when the units that logins need have started, if that was within the window.
 func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time {
-	names := []string{programs.Nginx.Unit, programs.Postfix.Unit, programs.Saslauthd.Unit, programs.Mailbox.Unit, programs.LDAP.Unit, initScriptUnit}
+	names := []string{
+		programs.Nginx.Unit, programs.Postfix.Unit, programs.Saslauthd.Unit, programs.Mailbox.Unit, programs.LDAP.Unit,
+		runstate.InitScript.Unit,
+	}
 	units, _ := systemd.ShowDetails(ctx, host, // Without them, no restart is known.
 		xslices.Map(names, func(name string) string { return name + ".service" })...)
 

@@ -11,9 +11,6 @@ import (
 	"carbonio-check/platform"
 )
 
-// initScriptUnit is the name under which observations store the start of the init script.
-var initScriptUnit = programs.ByUnit(programs.InitScriptUnit).Unit
-
 // warmUpTime covers the ten seconds for which nginx avoids a mailbox that was down (zimbraMailProxyReconnectTimeout).
 const warmUpTime = 15 * time.Second
 

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -74,7 +75,7 @@ func findSuspensions(ctx context.Context, host checks.Host, offices map[string]l
 // listSuspensions returns those that no restart of the mailbox has ended.
 func (d loginsData) listSuspensions() []suspension {
 	return xslices.Filter(d.Suspensions, func(s suspension) bool {
-		return s.Last.After(d.Started[programs.Mailbox.Unit]) && s.Last.After(d.Started[initScriptUnit])
+		return s.Last.After(d.Started[programs.Mailbox.Unit]) && s.Last.After(d.Started[runstate.InitScript.Unit])
 	})
 }
 

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/read/runstate"
 )
 
 // servePlainPages responds as Carbonio's nginx does, except for the paths in replies. An empty reply hangs up.
@@ -199,7 +200,7 @@ func TestOnlyAStartingMailboxExcusesABadGateway(t *testing.T) {
 		"just started":    {programs.Mailbox.Unit, []string{"ActiveEnterTimestampMonotonic=863995000000"}, checks.Skip},
 		"between crashes": {programs.Mailbox.Unit, []string{"ActiveState=activating", "SubState=auto-restart"}, checks.Fail},
 		"restart loop":    {programs.Mailbox.Unit, []string{"ActiveState=activating", "SubState=start", "NRestarts=3"}, checks.Fail},
-		"init script":     {initScriptUnit, []string{"ActiveState=activating", "SubState=start"}, checks.Skip},
+		"init script":     {runstate.InitScript.Unit, []string{"ActiveState=activating", "SubState=start"}, checks.Skip},
 		"another unit":    {programs.Nginx.Unit, []string{"ActiveState=activating", "SubState=start"}, checks.Fail},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,11 +21,11 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWitho
 	return snapshot.Server.Values(provisioning.ServiceEnabled), nil
 }
 
-// findEnabledServices returns those values by node.
-func findEnabledServices(observations checks.Observations) map[string][]string {
-	enabled := map[string][]string{}
+// findEnabledServices returns that probe's results by node.
+func findEnabledServices(observations checks.Observations) map[string]checks.LocalResult[[]string] {
+	enabled := map[string]checks.LocalResult[[]string]{}
 	for result := range enabledServicesProbe.Results(observations) {
-		enabled[result.Vantage], _ = result.Data()
+		enabled[result.Vantage] = result
 	}
 	return enabled
 }

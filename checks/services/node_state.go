@@ -163,11 +163,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 		processesByNode[result.Vantage] = &result
 	}
 
-	enabledByNode := map[string]checks.LocalResult[[]string]{}
-	for result := range enabledServicesProbe.Results(observations) {
-		enabledByNode[result.Vantage] = result
-	}
-
+	enabledByNode := findEnabledServices(observations)
 	removedByNode := findRemovedRoles(scope, observations)
 
 	failuresByNode := map[string]failuresByUnit{}

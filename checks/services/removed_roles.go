@@ -29,7 +29,7 @@ var servicesByRole = map[platform.Component][]userservice.Service{
 // findRemovedRoles returns, by node, the roles that LDAP gives to a node that lacks their packages. A discovery on another
 // node shows LDAP's roles too.
 func findRemovedRoles(scope checks.Scope, observations checks.Observations) map[string][]programs.Role {
-	enabled := findEnabledServices(observations)
+	enabledByNode := findEnabledServices(observations)
 
 	removed := map[string][]programs.Role{}
 	for result := range packagesProbe.Results(observations) {
@@ -39,8 +39,9 @@ func findRemovedRoles(scope checks.Scope, observations checks.Observations) map[
 
 		node := result.Vantage
 		data, _ := result.Data()
+		enabled, _ := enabledByNode[node].Data()
 		removed[node] = xslices.Filter(programs.Roles, func(role programs.Role) bool {
-			isEnabled := slices.Contains(enabled[node], role.Main().LDAPServices[0]) ||
+			isEnabled := slices.Contains(enabled, role.Main().LDAPServices[0]) ||
 				scope.Topology.Discovery != nil && scope.Node(node).Has(role.Component)
 			return isEnabled && !slices.ContainsFunc(packagesOf(role), data.hasAnyEditionOf)
 		})

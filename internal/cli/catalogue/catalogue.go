@@ -113,12 +113,13 @@ func formatRemedy(remedy checks.Remedy) string {
 
 // formatList returns the items as wrapped paragraphs, each after a dash.
 func formatList(items []string) string {
-	const bullet, indent = "- ", "  "
+	return strings.Join(xslices.Map(items, func(item string) string { return wrapAfter("- ", item) }), "\n")
+}
 
-	paragraphs := xslices.Map(items, func(item string) string {
-		return bullet + strings.ReplaceAll(WrapText(item, explanationWidth-len(indent)), "\n", "\n"+indent)
-	})
-	return strings.Join(paragraphs, "\n")
+// wrapAfter returns the prefix and the wrapped text, whose further lines start below its first word.
+func wrapAfter(prefix, text string) string {
+	indent := strings.Repeat(" ", len(prefix))
+	return prefix + strings.ReplaceAll(WrapText(text, explanationWidth-len(prefix)), "\n", "\n"+indent)
 }
 
 // addressForInstalledProgram returns where to read a source, or "" for a rule that the explanation itself states.

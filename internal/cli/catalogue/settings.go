@@ -43,7 +43,7 @@ func formatSettings(settings []checks.SettingInfo) string {
 		} else {
 			lines = append(lines, setting.Key+": "+DescribeDefault(setting))
 		}
-		lines = append(lines, indent+strings.ReplaceAll(WrapText(setting.Doc, explanationWidth-len(indent)), "\n", "\n"+indent))
+		lines = append(lines, wrapAfter(indent, setting.Doc))
 	}
 	return strings.Join(lines, "\n")
 }

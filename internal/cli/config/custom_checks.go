@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,7 +9,6 @@ import (
 	"carbonio-check/checks/site"
 	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
@@ -31,10 +31,8 @@ func (c Config) ValidateCustomIDs(selection runner.Selection) error {
 			continue
 		}
 
-		if nearest := platform.NearestWord(id, append(known, custom.CheckID)); nearest != "" {
-			return fmt.Errorf("unknown check %q: did you mean %s?", id, nearest)
-		}
-		return fmt.Errorf("unknown check %q: the configuration (-c) has no custom check of that name", id)
+		hint := cmp.Or(didYouMean(id, append(known, custom.CheckID)), ": no configuration in use has such a custom check; pass its file with -c")
+		return fmt.Errorf("unknown check %q%s", id, hint)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (i Impact) DownMembers() []DownMember {
 		}
 
 		member := &down[indexOf[harm.Node]]
-		member.Roles = appendOnce(member.Roles, harm.Role.Name)
+		member.Roles = xslices.AppendMissing(member.Roles, harm.Role.Name)
 		member.Faults = append(member.Faults, harm.Faults...)
 	}
 

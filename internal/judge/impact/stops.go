@@ -55,11 +55,11 @@ func (i Impact) Stops() Stops {
 				stops.mailboxes[serviceOnNode{service, harm.Node}] = true
 			case isBroken:
 			case harm.Extent == ItsUsers:
-				stops.Partly = appendOnce(stops.Partly, service.Title()+" through "+harm.Node)
+				stops.Partly = xslices.AppendMissing(stops.Partly, service.Title()+" through "+harm.Node)
 			case harm.Extent == UnseenSpare:
-				stops.WithUnseenSpare = appendOnce(stops.WithUnseenSpare, service.Title())
+				stops.WithUnseenSpare = xslices.AppendMissing(stops.WithUnseenSpare, service.Title())
 			case harm.Extent == Doubt && !harm.isOnlyForItsUsers:
-				stops.Possibly = appendOnce(stops.Possibly, service.Title())
+				stops.Possibly = xslices.AppendMissing(stops.Possibly, service.Title())
 			case harm.AssumesBalancer && len(harm.Faults) == 0:
 				stops.balanced[harm.Node] = true
 			}
@@ -71,13 +71,6 @@ func (i Impact) Stops() Stops {
 }
 
 func (h Harm) hasOwnUsers() bool { return h.Role != nil && h.Role.hasOwnUsers }
-
-func appendOnce(names []string, name string) []string {
-	if slices.Contains(names, name) {
-		return names
-	}
-	return append(names, name)
-}
 
 // Excluding returns what stops apart from what the other lists too.
 func (s Stops) Excluding(other Stops) Stops {
