@@ -15,7 +15,8 @@ type Change struct {
 	// Mode has the syntax of chmod.
 	Mode        string
 	IsRecursive bool
-	// TaskName names the playbook's task, if there is to be one. A task only sets the mode of one protected file.
+	// TaskName names the playbook's task, if there is to be one. A task only sets the mode of one protected file,
+	// and counts as done once the file has at least the permissions of Mode.
 	TaskName string
 }
 
@@ -127,6 +128,6 @@ func (c Change) Automation() checks.Automation {
 	}
 	return checks.Automation{
 		Tasks:    []checks.Task{task},
-		DoneTest: shell.Commandf("find -H %s -maxdepth 0 -perm %s | grep -q .", c.Targets[0].Path, c.Mode),
+		DoneTest: shell.Commandf("find -H %s -maxdepth 0 -perm -%s | grep -q .", c.Targets[0].Path, c.Mode),
 	}
 }

@@ -113,6 +113,21 @@ func TestCommandsChangeOnlyWhatWasObserved(t *testing.T) {
 	}
 }
 
+func TestAutomatedChangeIsDoneOnceItHasRun(t *testing.T) {
+	for _, mode := range []string{"a+r", "0644"} {
+		t.Chdir(t.TempDir())
+		run(t, "touch file; chmod 600 file")
+
+		change := permissions.SetMode(permissions.Target{Path: "file", IsProtected: true}, mode)
+		change.TaskName = "Make the file readable"
+		isDone := change.Automation().DoneTest.String()
+
+		run(t, "if "+isDone+"; then exit 1; fi")
+		run(t, change.Command().String())
+		run(t, isDone)
+	}
+}
+
 // On a laptop the fix must be a plain chmod, because only Linux has a path for an open file.
 func TestOwnFileIsObservedOnAHostWithOnlyFiles(t *testing.T) {
 	host, err := machine.FilesOnlyHost(string(checkstest.NewDisk(t, map[string]string{"password": ""})))
