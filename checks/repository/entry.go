@@ -151,6 +151,15 @@ func channelTitle(channel string) string {
 	return channel
 }
 
+// describeSetChannel returns what an entry is set to, such as "the RC channel". A name that differs from a real one only by
+// its capitals would read like that channel, so it is shown as a part of the URL.
+func describeSetChannel(channel string) string {
+	if lower := strings.ToLower(channel); lower != channel && channelTitle(lower) != lower {
+		return fmt.Sprintf("the path /%s/ (the channel's path is /%s/)", channel, lower)
+	}
+	return "the " + channelTitle(truncateQuotedText(channel)) + " channel"
+}
+
 // channels returns the distinct channels of the entry's URLs, sorted. A URL without a channel contributes "".
 func (e repoEntry) channels() []string {
 	var channels []string

@@ -64,8 +64,8 @@ func (n nodeSources) compareWithExpectedChannel(entry repoEntry) checks.Finding 
 	expected := n.channel.name
 
 	if wrong := n.channel.findUnexpected(entry); wrong != "" {
-		failure := channelCheck.Fail(n, entry.String(), "the Carbonio repository at %s is set to the %s channel, but %s is expected",
-			entry, channelTitle(truncateQuotedText(wrong)), channelTitle(expected)).
+		failure := channelCheck.Fail(n, entry.String(), "the Carbonio repository at %s is set to %s, but %s is expected",
+			entry, describeSetChannel(wrong), channelTitle(expected)).
 			Got("%s", truncateQuotedText(strings.Join(entry.URIs, " "))).
 			Want("the %s channel", channelTitle(expected)).
 			WithRemedy(n.expectedChannelRemedy(entry, wrong))

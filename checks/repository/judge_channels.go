@@ -48,8 +48,8 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 		return withChannelHeadline(finding, channelRelease)
 
 	case len(unknownChannels) > 0:
-		finding := channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to the %s channel instead of RELEASE",
-			entry, truncateQuotedText(unknownChannels[0])).
+		finding := channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to %s instead of RELEASE",
+			entry, describeSetChannel(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the RELEASE channel")
 		return withChannelHeadline(finding, channelRelease)

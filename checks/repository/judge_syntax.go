@@ -214,7 +214,7 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 			return finding.Want("%s", repairedLine).WithRemedy(foreignEntryAdvice(sentence))
 		}
 
-		repair := sentence.Automate(action)
+		repair := n.withLaterStrayLines(sentence.Automate(action), rejected)
 		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
 		// A correct entry can be rejected for a reason outside it, such as a conflict with another entry.

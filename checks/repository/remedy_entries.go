@@ -314,12 +314,12 @@ func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) check
 	sentence := checks.Fixf("Correct the rejected line in %s. If you do not need updates from that repository, you can comment "+
 		"out the line instead.", file)
 
-	remedy := sentence.Do(n.guard(commentOutLine(file, rejected.Raw)))
+	remedy := n.withLaterStrayLines(sentence.Do(n.guard(commentOutLine(file, rejected.Raw))), rejected)
 
 	// A recorded line of one word may go on in the file, because apt reads a line only up to a NUL byte.
 	isOneWord := len(strings.Fields(rejected.Raw)) == 1 && rejected.Code == problemUnknownType
 	if isOneWord || !isListEntry(rejected.Raw) && !isWritable(rejected.Raw) {
-		remedy = checks.Fixf("Comment out the lines in %s that are not repository entries.", file).Do(n.guard(commentOutStrayLines{file}))
+		remedy = n.disableStrayLinesRemedy(file)
 	}
 	if remedy.IsRefused() && n.isCarbonioFile(file) {
 		return n.replaceFileRemedy(file)
@@ -332,6 +332,22 @@ func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) check
 		remedy = remedy.Then(n.restoreCarbonioRemedy(""))
 	}
 	return n.withRefresh(remedy)
+}
+
+func (n nodeSources) disableStrayLinesRemedy(file string) checks.Remedy {
+	return checks.Fixf("Comment out the lines in %s that are not repository entries.", file).Do(n.guard(commentOutStrayLines{file}))
+}
+
+// withLaterStrayLines extends the remedy for a rejected line to later lines that are no entries, such as the second half of a
+// wrapped one. apt names only the first line that it rejects.
+func (n nodeSources) withLaterStrayLines(remedy checks.Remedy, rejected rejectedSourceList) checks.Remedy {
+	isStray := func(entry repoEntry) bool {
+		return entry.File == rejected.Path && entry.Line > rejected.Line && entry.Problem == problemUnknownType
+	}
+	if !slices.ContainsFunc(n.entries, isStray) {
+		return remedy
+	}
+	return remedy.Then(n.disableStrayLinesRemedy(rejected.Path))
 }
 
 // isSystemSourceFile reports whether Ubuntu keeps its own repositories in the file.

@@ -142,6 +142,25 @@ func TestOtherLinesSurvive(t *testing.T) {
 	}
 }
 
+// The manual's line is so long that a page or an editor may wrap it.
+func TestWrappedLineIsRepairedInOneRound(t *testing.T) {
+	words := strings.Fields(jammyLine)
+	for i := 1; i < len(words); i++ {
+		t.Run("before "+words[i], func(t *testing.T) {
+			wrapped := strings.Join(words[:i], " ") + "\n" + strings.Join(words[i:], " ") + "\n"
+
+			requireNoProblems(t, pasteAllRemedies(t, map[string]string{zextrasList: wrapped}))
+		})
+	}
+}
+
+func TestChannelInCapitalsIsNotTakenForThatChannel(t *testing.T) {
+	disk := checkstest.NewDisk(t, withHealthyFiles(map[string]string{zextrasList: strings.Replace(jammyLine, "release", "RELEASE", 1)}))
+
+	problems := checkstest.RenderFindings(problemFindings(t, jammy, hostWithoutPackageManager(disk.Files())))
+	assert.Contains(t, problems, "is set to the path /RELEASE/ (the channel's path is /release/) instead of RELEASE")
+}
+
 func TestUbuntuSourcesAreNotDisabled(t *testing.T) {
 	disk := pasteAllRemedies(t, map[string]string{zextrasList: jammyLine, ubuntuSources: "URIs: http://archive.ubuntu.com\n"})
 
