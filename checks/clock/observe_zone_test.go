@@ -21,6 +21,8 @@ R E 1981 ma - Mar lastSu 1u 1 S
 Z Africa/Malabo 1 - WAT
 Z Asia/Tokyo 9:18:59 - LMT 1887 D 31 15u
 9 JP J%sT
+Z Etc/GMT+1 -1 - %z
+Z Etc/GMT-1 1 - %z
 Z Etc/UTC 0 - UTC
 Z Europe/Berlin 1 E CE%sT
 Z Europe/Rome 0:49:56 - LMT 1866 D 12
@@ -145,6 +147,8 @@ func TestValidateZoneName(t *testing.T) {
 		"Europe/Roma":   "(did you mean Europe/Rome?)",
 		"etc/utc":       "(did you mean Etc/UTC?)",
 		"Europe/Milano": "is not a time zone; expected a name such as",
+		"GMT+1":         "is not a time zone; expected a name such as",
+		"gmt-1":         "is not a time zone; expected a name such as",
 		"CET+1":         "timedatectl list-timezones",
 		"../x":          "timedatectl list-timezones",
 	} {

@@ -55,6 +55,10 @@ func (index zoneIndex) validateName(name string) error {
 // same place, or else one with a similar place in the same area. Whole names are too much alike for a comparison, which
 // would turn Europe/Milano into Europe/Tirane.
 func (index zoneIndex) nearestName(name string) string {
+	if strings.Contains(name, "+") || strings.Contains(strings.ToUpper(name), "GMT-") {
+		return "" // The zones that are named by an offset have the opposite sign: Etc/GMT+1 is one hour behind UTC.
+	}
+
 	names := slices.Sorted(maps.Keys(index))
 	withSame := func(part func(string) string) []string {
 		return xslices.Filter(names, func(known string) bool { return strings.EqualFold(part(known), part(name)) })
