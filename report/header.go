@@ -124,10 +124,12 @@ func roleRows(report Report) []headerRow {
 		}
 	}
 
-	switch len(withoutRoles) {
-	case 0:
+	switch {
+	case len(withoutRoles) == 0:
 		return rows
-	case len(report.Platform.Nodes):
+	case len(withoutRoles) == len(report.Platform.Nodes) && report.Run.Login.IsKnown: // fleet has no --role.
+		return []headerRow{{Label: labelRoles, Value: "unknown (see -i with an inventory)"}}
+	case len(withoutRoles) == len(report.Platform.Nodes):
 		return []headerRow{{Label: labelRoles, Value: "unknown (see --role, or -i with an inventory)"}}
 	}
 	return append(rows, headerRow{Label: labelOtherNodes, Value: listWithAnd(withoutRoles, maxNamesInList) + ", with unknown roles (see -i)"})

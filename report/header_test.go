@@ -41,6 +41,11 @@ func TestHeaderRowsOnTheNodes(t *testing.T) {
 			"platform: HA with 2 nodes (from /etc/hosts; see -i)" + unknownRoles,
 		},
 		{
+			RunInfo{Scenario: checks.MultiServer, Assumed: "yes", HasOnlyNames: true, Login: AnsibleLogin{IsKnown: true}},
+			unknown,
+			"platform: multi-server with 2 nodes|roles: unknown (see -i with an inventory)",
+		},
+		{
 			RunInfo{Scenario: checks.MultiServer, Assumed: "yes", HasOnlyNames: true},
 			stated,
 			"platform: multi-server with 2 nodes|roles: MTA on a (from --role)|other nodes: b, with unknown roles (see -i)",

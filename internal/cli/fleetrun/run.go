@@ -26,6 +26,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
 )
@@ -67,6 +68,10 @@ func Observe(
 	request, err := fleetproto.NewRequest(env.Suite, env.Version, opts.Probes.InventoryPaths, opts.Probes.ConfigPaths)
 	if err != nil {
 		return runner.MergedRun{}, err
+	}
+	if len(request.Inventory.Topology().Nodes) == 0 {
+		return runner.MergedRun{}, fmt.Errorf("there is no host in %s; add the nodes, or list them, as in -i core.example.com,mbox.example.com",
+			english.List(opts.Probes.InventoryPaths))
 	}
 	request.ControlNodeTestsLogins = true
 	request.NodesListen = opts.Listen
