@@ -38,7 +38,7 @@ func (f nodeHostsFile) judgeNodes(tally *checks.Tally, missing missingNodes) []c
 		findings = append(findings, summary)
 	}
 	if f.lacksAllOtherNodes() {
-		findings = append(findings, f.failForOtherNodes())
+		findings = append(findings, f.judgeLackOfOtherNodes())
 	}
 
 	for _, node := range f.scope.Topology.Nodes {

@@ -57,17 +57,26 @@ func (f nodeHostsFile) isSelfNamed(node string) bool {
 	return f.scope.Topology.Assumed != "" && f.isOwningNode(node) && f.isOwningNode(f.Hostname)
 }
 
-// lacksAllOtherNodes reports whether --role shows that there must be other nodes, and the file names none. Without a domain
-// in the hostname, no line could have been recognized as a node's.
+// lacksAllOtherNodes reports whether --role or --scenario shows that there must be other nodes, and the file names none.
+// Without a domain in the hostname, no line could have been recognized as a node's.
 func (f nodeHostsFile) lacksAllOtherNodes() bool {
-	return soleserver.IsListFromHostsFile(f.scope) && len(f.scope.Topology.Nodes) == 1 && !f.scope.IsSingleServer() &&
-		platform.IsValidFQDN(f.Vantage)
+	topology := f.scope.Topology
+	hasNoOtherSource := topology.InventoryOrList() == nil && topology.Discovery == nil && f.scope.Vantage(f.Vantage).Phase == checks.Preinstall
+
+	return (hasNoOtherSource || soleserver.IsListFromHostsFile(f.scope)) &&
+		len(topology.Nodes) == 1 && !f.scope.IsSingleServer() && platform.IsValidFQDN(f.Vantage)
 }
 
-func (f nodeHostsFile) failForOtherNodes() checks.Finding {
-	_, domain, _ := strings.Cut(f.Vantage, ".")
+// judgeLackOfOtherNodes fails only with --role, which takes the hosts of the domain for the list of nodes. A scenario alone leaves
+// open that the others are in another domain.
+func (f nodeHostsFile) judgeLackOfOtherNodes() checks.Finding {
+	verdict := nodeEntriesCheck.Warn
+	if soleserver.IsListFromHostsFile(f.scope) {
+		verdict = nodeEntriesCheck.Fail
+	}
 
-	return nodeEntriesCheck.Fail(f, "other nodes", "%s has no other host of %s, although the platform has several nodes", hostsPath, domain).
+	_, domain, _ := strings.Cut(f.Vantage, ".")
+	return verdict(f, "other nodes", "%s has no other host of %s, although the platform has several nodes", hostsPath, domain).
 		Want("a line for each node").
 		WithRemedy(checks.Fixf("Add a line with the address, the full name and the short name of each other node to /etc/hosts. " +
 			"If they are in another domain, list all nodes with -i NAME,NAME.")).
