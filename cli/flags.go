@@ -127,7 +127,8 @@ func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Opti
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,
-		"Show only the changes since the last run. Print nothing if there are none")
+		"Show only the changes since the last run. Print nothing if there are none. "+
+			"A problem that keeps coming and going is reported once")
 	addStateDirFlag(cmd, &opts.StateDir)
 	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
 		"With --changes, report an unchanged problem again after `DURATION`. Without this option, an outage is repeated daily")

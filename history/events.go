@@ -84,13 +84,14 @@ func (c comparison) recordFinding(update *problemUpdate, from state) event {
 	problem.Known = current
 	problem.recordRun(problemPresentMark)
 
-	isThirdOnset := false
+	isThirdOnset, isNewToGate := false, false
 	switch from {
 	case stateAbsent, stateSettledAbsent:
 		problem.Since = now
-		isThirdOnset = problem.recordOnset(now) >= flappingOnsets
+		isThirdOnset = problem.recordOnset(now) >= flappingOnsets && !c.rules.IsGate
 	case stateFlappingAbsent:
 		problem.recordOnset(now)
+		isNewToGate = c.rules.IsGate
 	}
 
 	hasShrunk := problem.recordReserve(current.News.Reserve)
@@ -107,7 +108,7 @@ func (c comparison) recordFinding(update *problemUpdate, from state) event {
 	switch difference := update.change.Kind; {
 	case isThirdOnset:
 		return eventThirdOnset
-	case difference == report.ChangeNew, hasShrunk, doesMoreHarm, from == stateEndTold && current.News.MayHarm:
+	case difference == report.ChangeNew, isNewToGate, hasShrunk, doesMoreHarm, from == stateEndTold && current.News.MayHarm:
 		return eventWorse
 	case difference == report.ChangeModified && !c.isOnlyReworded(stored, *update.current), isMilder:
 		return eventChanged

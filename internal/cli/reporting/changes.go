@@ -86,7 +86,10 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 		p.warnNotCompared(err)
 	}
 
-	current, changes := previous.AdvanceBy(result, p.opts.rules())
+	rules := p.opts.rules()
+	rules.IsGate = p.opts.FailOn == FailOnNew
+
+	current, changes := previous.AdvanceBy(result, rules)
 	current.Machine = p.opts.Invocation.Machine.Fingerprint
 	current.Vanished = p.vanished
 	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}

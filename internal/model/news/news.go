@@ -156,6 +156,8 @@ type Rules struct {
 	RemindAfter, RemindOfOutageAfter time.Duration
 	// ByIncident leaves out the changes of secondary problems, unless their incident has news too.
 	ByIncident bool
+	// IsGate makes every return of a problem new, also while it is flapping. A gate must not pass it to spare the reader noise.
+	IsGate bool
 	// Kind is that of the reader's timer. For "outages", only the start, the lasting and the end of a [Harm], or of a possible
 	// one, are news. All else is left to a later run.
 	Kind runkind.Kind
