@@ -151,7 +151,7 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 		reason := c.skipReason()
 		element.Skipped = newOutcome(reason, reason)
 	case caseConsequence:
-		text := "a consequence of " + deciding.rootCause().String() + "\n" + formatReportingNodesLine(c.relevantResults())
+		text := "reported under " + deciding.rootCause().String() + "\n" + formatReportingNodesLine(c.relevantResults())
 		element.Skipped = newOutcome(deciding.beforeGrouping().Message, text)
 	case caseWaived:
 		waiver := deciding.Waived.String()

@@ -108,7 +108,7 @@ func TestJUnitConsequences(t *testing.T) {
 	for name, r := range tests {
 		document := render(t, WriteJUnit, r)
 		require.Contains(t, document, "\nblocks: ", name)
-		require.Regexp(t, `<skipped .*>a consequence of `, document, name)
+		require.Regexp(t, `<skipped .*>reported under `, document, name)
 		require.Equal(t, name == "stopped", strings.Contains(document, "\nstopped: "), name)
 	}
 }

@@ -392,12 +392,12 @@ seen from: svc1.example.com
 </system-out>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc2.example.com]" time="0.012">
-      <skipped type="dns.forward" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="dns.forward" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[svc2.example.com]" time="0.012">
-      <skipped type="dns.reverse" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="dns.reverse" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
@@ -454,47 +454,47 @@ seen from: svc1.example.com
 </system-out>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:389/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:5432/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8008/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8300/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8301/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8301/udp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8302/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8302/udp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:9092/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>

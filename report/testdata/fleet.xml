@@ -18,7 +18,7 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
 </failure>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8301/tcp]" time="0.012">
-      <skipped type="network.port" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="network.port" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com, svc3.example.com, mbox1.example.com, mbox2.example.com, mta1.example.com, mta2.example.com, proxy1.example.com, proxy2.example.com, filesdocs1.example.com, filesdocs2.example.com, video1.example.com, video2.example.com, wsc1.example.com and wsc2.example.com
 </skipped>
     </testcase>

@@ -61,7 +61,7 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
 </system-out>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.brokers[svc2.example.com]" time="0.012">
-      <skipped type="kafka.brokers" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
+      <skipped type="kafka.brokers" message="blocked by network.ping svc2.example.com">reported under network.ping svc2.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
