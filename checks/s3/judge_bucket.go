@@ -174,7 +174,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 			Got("%s", cmp.Or(config.Region, byOrigin(config, "no region configured", "no --region"))).
 			Want("%s", first.Region).
 			WithRemedy(remedy)
-	case first.Code == codeNoSuchBucket:
+	case first.lacksBucket():
 		remedy := byOrigin(config,
 			checks.Fixf("List the existing buckets, then correct the bucket name in the configuration or create the bucket."),
 			checks.Fixf("Correct --bucket to the name of an existing bucket, or create the bucket.")).

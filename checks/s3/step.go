@@ -63,6 +63,7 @@ const (
 	codeRequestTimeTooSkewed = "RequestTimeTooSkewed"
 	codeSignatureMismatch    = "SignatureDoesNotMatch"
 	codeNoSuchBucket         = "NoSuchBucket"
+	codeInvalidBucketName    = "InvalidBucketName"
 	codeNoSuchKey            = "NoSuchKey"
 	codeNoSuchUpload         = "NoSuchUpload"
 )
@@ -172,7 +173,12 @@ func (s stepOutcome) isBodylessHead() bool {
 // Such an error affects every request alike.
 func (s stepOutcome) isConfigError() bool {
 	return badCredentialsReasons[s.Code] != "" || slices.Contains(wrongRegionCodes, s.Code) ||
-		s.Code == codeRequestTimeTooSkewed || s.Code == codeNoSuchBucket
+		s.Code == codeRequestTimeTooSkewed || s.lacksBucket()
+}
+
+// lacksBucket reports whether the server has no bucket of this name, or allows none.
+func (s stepOutcome) lacksBucket() bool {
+	return s.Code == codeNoSuchBucket || s.Code == codeInvalidBucketName
 }
 
 // isUnsupported reports whether the server, or a proxy in front of it, refuses this type of request from any client.

@@ -14,8 +14,8 @@ import (
 	"carbonio-check/runner"
 )
 
-var errUnusedBucketFlags = errors.New("--endpoint, --bucket and the related flags need a check that tests this bucket, " +
-	"as in carbonio-check s3 --endpoint URL --bucket NAME")
+var errUnusedBucketFlags = errors.New("--endpoint, --bucket, --ca-file and the other S3 flags need a check that tests this bucket, " +
+	"as in carbonio-check s3 --endpoint URL --bucket NAME; for a cluster, name a private CA in the variable SSL_CERT_FILE")
 
 // validateBucketFlags returns a usage error if the bucket's flags are invalid, or if no selected check would use them.
 func (o Options) validateBucketFlags(selection runner.Selection) error {
