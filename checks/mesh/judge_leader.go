@@ -3,7 +3,6 @@ package mesh
 import (
 	"fmt"
 	"net/http"
-	"net/netip"
 	"slices"
 
 	"carbonio-check/checks"
@@ -165,17 +164,10 @@ func (s meshState) isLeaderUnresponsive() bool {
 		(s.Services.Err.Code == checks.CodeTimeout || s.Services.HTTPStatus == http.StatusInternalServerError)
 }
 
-// leaderNode returns the node of the topology that has the leader's address, or "" if there is none.
+// leaderNode returns the server that has the leader's address, or "" if none is known.
 func (s meshState) leaderNode() string {
-	leader, err := netip.ParseAddrPort(s.Leader.Value)
-	if err != nil {
-		return ""
-	}
-
-	for _, node := range s.scope.Topology.Nodes {
-		if node.Address == leader.Addr() {
-			return node.Name
-		}
+	if leader := s.serverAtAddress(s.Leader.Value); leader.Node() != s.Leader.Value {
+		return leader.Node()
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
@@ -66,11 +67,8 @@ func TestClusters(t *testing.T) {
 			}
 
 			if leader := got[i].Leader; file == "healthy" || leader != "" {
-				wantLeader := servers[1]
-				if file == "single-server" {
-					wantLeader = singleServer[0]
-				}
-				assert.Equal(t, wantLeader, leader, file)
+				otherLeaders := map[string]string{"single-server": singleServer[0], "no-inventory": "server-svc2-example-com"}
+				assert.Equal(t, cmp.Or(otherLeaders[file], servers[1]), leader, file)
 			}
 
 			got[i].Vantage = ""
