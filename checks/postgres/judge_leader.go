@@ -59,6 +59,9 @@ func (c clusterState) judgeLeader() checks.Finding {
 	case c.mayBeDead(leader):
 		return c.reportSilentLeader(leader)
 
+	case c.isUnconfirmedLeader(leader):
+		return c.reportUnconfirmedLeader(leader)
+
 	case leader.IsFull:
 		return c.reportFullLeader(leader)
 

@@ -165,6 +165,14 @@ func (c clusterState) reportSilentLeader(leader clusterMember) checks.Finding {
 	return headline.Mark(finding, "the PostgreSQL leader does not respond", "the PostgreSQL leader responds again")
 }
 
+func (c clusterState) reportUnconfirmedLeader(leader clusterMember) checks.Finding {
+	node := leader.Node()
+	return leaderCheck.Unknown(c.provenance, clusterTarget, "Patroni lists %s as the leader, but its PostgreSQL refuses connections", node).
+		Got("from this machine, %s", c.silenceOf(leader)).
+		WithRemedy(showPatroniStatusRemedy(node).
+			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired. Otherwise let this machine reach its REST API.", c.lockTTL())))
+}
+
 // judgeStandbyLeader returns the finding for the leader of a standby cluster, which is no fault outside Carbonio unless it has
 // lost its source. A leader that restores WAL from an archive is listed as "in archive recovery".
 func (c clusterState) judgeStandbyLeader(leader clusterMember) checks.Finding {

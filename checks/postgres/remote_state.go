@@ -160,6 +160,12 @@ func (c clusterState) mayBeDead(member clusterMember) bool {
 	return c.hasMemberWith(shouldStream) && !c.hasMemberWith(isConnected)
 }
 
+// isUnconfirmedLeader reports whether the listed leader refuses connections to PostgreSQL too, and this Patroni is too old to
+// show whether anybody still streams from it. A firewall that rejects this machine looks the same.
+func (c clusterState) isUnconfirmedLeader(member clusterMember) bool {
+	return member.isOutOfReach() && member.listedAs.isLeader() && member.PostgresContact.State == peer.Refused && !c.listsStreaming()
+}
+
 func hasOnlyListedLag(replica, leader clusterMember) bool {
 	return replica.isOutOfReach() || leader.isOutOfReach()
 }

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -80,6 +81,21 @@ func TestRemoteRunBlamesASilentLeaderWithoutFollowers(t *testing.T) {
 		}
 	}
 	require.NotContains(t, checkstest.RenderFindings(findings), "reinit")
+}
+
+// Before 3.0.4, Patroni lists a replica as running whether or not its leader is alive.
+func TestRemoteRunDoesNotConfirmARefusingLeaderOfAnOldPatroni(t *testing.T) {
+	for contact, want := range map[peer.ContactState]checks.Status{peer.Refused: checks.Unknown, peer.Open: checks.Pass, peer.NoResponse: checks.Pass} {
+		servers := newRemoteCluster()
+		servers[0].PostgresContact.State = contact
+		servers[1].Status.Patroni.Version = "3.0.2"
+		listed := servers[1].Cluster.Members
+		listed[1].State, listed[2].State = stateRunning, stateRunning
+
+		findings := servers.judge(t)
+		leader := findings[slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == leaderCheck })]
+		require.Equal(t, want, leader.Status, contact)
+	}
 }
 
 func TestRemoteRunReplacesNoDataThatItCannotSee(t *testing.T) {

@@ -26,7 +26,7 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	connection := c.replicationState(node)
 
 	switch {
-	case c.mayBeDead(node):
+	case c.mayBeDead(node), c.isUnconfirmedLeader(node):
 		return member.Status{Node: node.Node(), Presence: member.Silent}
 	case c.isLeader(node) == cluster.Yes:
 		status.Role = "leader"
@@ -68,9 +68,13 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	}
 
 	if hasLeader && leader.hasStatus() {
-		status.Detail = cmp.Or(connection, "not streaming")
-		if leader.isOutOfReach() && connection != "" {
+		// An older Patroni gives the name under which a replica streams only in the member list.
+		isNameKnown := node.latestStatus().Patroni.Name != "" || c.entryOf(node).Name != ""
+		switch {
+		case leader.isOutOfReach() && connection != "":
 			status.Detail = c.entryOf(node).State
+		case connection != "" || isNameKnown:
+			status.Detail = cmp.Or(connection, "not streaming")
 		}
 		status.Lag = c.lagOf(node, leader)
 	}
