@@ -165,12 +165,16 @@ func (c clusterState) reportSilentLeader(leader clusterMember) checks.Finding {
 	return headline.Mark(finding, "the PostgreSQL leader does not respond", "the PostgreSQL leader responds again")
 }
 
+// reportUnconfirmedLeader returns only a warning, so that a gate behind a firewall that rejects it still passes a healthy cluster.
 func (c clusterState) reportUnconfirmedLeader(leader clusterMember) checks.Finding {
 	node := leader.Node()
-	return leaderCheck.Unknown(c.provenance, clusterTarget, "Patroni lists %s as the leader, but its PostgreSQL refuses connections", node).
+	finding := leaderCheck.Warn(c.provenance, clusterTarget,
+		"the PostgreSQL leader %s may be down, because it refuses connections to both Patroni and PostgreSQL", node).
 		Got("from this machine, %s", c.silenceOf(leader)).
 		WithRemedy(showPatroniStatusRemedy(node).
-			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired. Otherwise let this machine reach its REST API.", c.lockTTL())))
+			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired.", c.lockTTL())).
+			Then(checks.Fixf("Otherwise let this machine reach its REST API.")))
+	return headline.Mark(finding, "the PostgreSQL leader may be down", "the PostgreSQL leader responds again")
 }
 
 // judgeStandbyLeader returns the finding for the leader of a standby cluster, which is no fault outside Carbonio unless it has

@@ -85,7 +85,7 @@ func TestRemoteRunBlamesASilentLeaderWithoutFollowers(t *testing.T) {
 
 // Before 3.0.4, Patroni lists a replica as running whether or not its leader is alive.
 func TestRemoteRunDoesNotConfirmARefusingLeaderOfAnOldPatroni(t *testing.T) {
-	for contact, want := range map[peer.ContactState]checks.Status{peer.Refused: checks.Unknown, peer.Open: checks.Pass, peer.NoResponse: checks.Pass} {
+	for contact, want := range map[peer.ContactState]checks.Status{peer.Refused: checks.Warn, peer.Open: checks.Pass, peer.NoResponse: checks.Pass} {
 		servers := newRemoteCluster()
 		servers[0].PostgresContact.State = contact
 		servers[1].Status.Patroni.Version = "3.0.2"
