@@ -30,17 +30,21 @@ func (v probingNode) hasTwoOwnAddresses(node platform.Node) bool {
 // mayHaveTwoOwnAddresses reports whether /etc/hosts and DNS differ about a node whose interfaces were not seen, in the same
 // way as they do about the probing node's own addresses. An address that is known as another node's rules that out.
 func (v probingNode) mayHaveTwoOwnAddresses(node platform.Node) bool {
-	self, _ := v.topology.Node(v.Vantage)
-	if len(v.interfaceAddresses[strings.ToLower(node.Name)]) > 0 || !v.hasTwoOwnAddresses(self) {
+	listed, _ := v.hostsFileAddresses(node)
+	if len(listed) != 1 || len(v.interfaceAddresses[strings.ToLower(node.Name)]) > 0 {
 		return false
 	}
 
-	listed, _ := v.hostsFileAddresses(node)
 	inDNS := v.onlyAddressInDNS(node.Name)
-	differs := len(listed) == 1 && parseAddress(listed[0]).IsGlobalUnicast() && inDNS.IsGlobalUnicast() && listed[0] != inDNS.String()
+	if listed[0] == inDNS.String() || !parseAddress(listed[0]).IsGlobalUnicast() || !inDNS.IsGlobalUnicast() {
+		return false
+	}
+
+	// This search comes last, because the function is called for each pair of nodes.
+	self, _ := v.topology.Node(v.Vantage)
 	isAlike := isPublicAddress(inDNS.String()) == slices.ContainsFunc(v.addressesInDNS(self.Name), isPublicAddress)
 
-	return differs && isAlike && !v.isAddressOfOtherNode(inDNS, node)
+	return isAlike && v.hasTwoOwnAddresses(self) && !v.isAddressOfOtherNode(inDNS, node)
 }
 
 // isAddressOfOtherNode reports whether the topology, an A record or a PTR record gives the address to another node than this one.

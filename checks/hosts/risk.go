@@ -5,10 +5,12 @@ package hosts
 
 import (
 	"fmt"
+	"net/netip"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // unlessRisky returns the correction, or only its advice after a caution if a person must consider something first.
@@ -32,11 +34,11 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 
 	addresses := f.nodeAddresses(e.entry)
 	for _, written := range addresses {
-		identity, node := f.scope.Identity(written.Node), f.scope.Node(written.Node)
+		identity := f.scope.Identity(written.Node)
 		switch {
 		case identity.Conflict != "" && !e.isAddition():
 			return safecmd.SettleFirst(written.Node)
-		case e.isSwap() && node.HasGuessedAddress() && node.Address == written.Address:
+		case e.isSwap() && hasGuessedAddress(f.scope.Node(written.Node), written.Address):
 			// The user has written the same address in the inventory.
 		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && f.isReachedToday(written.Node):
 			// Behind NAT, a peer's own address may be out of this node's reach.
@@ -69,4 +71,8 @@ func (f nodeHostsFile) nodeAddresses(entry hostsEntry) []checks.NodeAddress {
 	return xslices.Map(xslices.Filter(entry.names, f.isNodeName), func(name string) checks.NodeAddress {
 		return checks.NodeAddress{Node: f.nodeNames[normalizeName(name)], Address: entry.address}
 	})
+}
+
+func hasGuessedAddress(node platform.Node, address netip.Addr) bool {
+	return node.HasGuessedAddress() && node.Address == address
 }
