@@ -1,7 +1,7 @@
 namespace: carbonio
 name: check
 # The version of the whole project: the Makefile and the program read it from here.
-version: 0.9.0
+version: 0.10.0
 readme: README.md
 authors:
   - the carbonio-check authors

@@ -17,7 +17,7 @@ import (
 // fingerprintVersion identifies the wording from which fingerprints are computed. Raise it in a release that rewords
 // messages or names other causes, or the first run after the upgrade reports those problems as changed or new. The
 // tests in fixtures/released notice if that was forgotten. Results of release 0.3 have a fingerprint, but no version.
-const fingerprintVersion = 7
+const fingerprintVersion = 8
 
 // computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts.
 func computeFingerprint(finding checks.Finding) string {

@@ -103,12 +103,35 @@ func TestSince(t *testing.T) {
 	assert.Equal(t, "carbonio-check 0.2 did not run this check", got[1].Message.String())
 }
 
+func TestVersionsAreComparedByTheirNumbers(t *testing.T) {
+	for _, test := range []struct {
+		tool, since string
+		want        checks.Status
+	}{
+		{"0.10.0", "0.9", checks.Pass},
+		{"0.10.0-dev", "0.2", checks.Pass},
+		{"0.10.0+updates.3fa2c1d0.1.2", "0.10", checks.Pass},
+		{"0.9.0", "0.10", checks.Unknown},
+		{"0.1.0", "0.10", checks.Unknown},
+	} {
+		check := newCheck("m.late", newProbe(0, observeConstant))
+		check.Since = test.since
+		suite := newSuite(t, newModule(constantJudge(check.Pass(fromVantage("n1"), "", "seen")), check))
+		n := newNodeRun("n1")
+		n.Run.Tool = test.tool
+
+		got := Judge(suite, readAndMerge(t, writeFile(t, n))).Findings
+		require.Len(t, got, 1)
+		assert.Equal(t, test.want, got[0].Status, "%s, since %s", test.tool, test.since)
+	}
+}
+
 // A gate that judges observations of 0.3.0 keeps its verdict when a later release adds a check.
 func TestCheckThatTheObservingReleaseLacks(t *testing.T) {
 	newProbeCheck := newCheck("m.new", newProbe(0, observeConstant))
 	suite := newSuite(t, newModule(constantJudge(), newProbeCheck))
 
-	for tool, want := range map[string]checks.Status{"0.2.0": checks.Unknown, "0.3.0+ba45068": checks.Skip} {
+	for tool, want := range map[string]checks.Status{"0.2.0": checks.Unknown, "0.3.0+ba45068": checks.Skip, "0.10.0": checks.Skip} {
 		n := newNodeRun("n1")
 		n.Run.Tool, n.Planned, n.Observations = tool, nil, nil
 
