@@ -119,7 +119,7 @@ generate: ## rewrite the pages, samples and lists that are generated from the ca
 	$(GO) test ./fixtures/demo -run Everyday -update
 	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual ./history -run ManualSamples -update
 
-record: ## record what this version accepts and writes, in fixtures/released
+record: ## record the files and the interface of this version in fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecordTimers$$' -release '$(VERSION)'
 
@@ -138,10 +138,8 @@ test-long: RUN := ^TestLong
 test-long: ## run the drills, real clusters under load and 10,000 simulated networks; needs root and an hour or two
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
-lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
+lint: ## run golangci-lint
 	$(LESS_GC) GOLANGCI_LINT_CACHE='$(LINTER_CACHE)' $(LINTER) run ./...
-	$(LESS_GC) fixtures/released/apidiff
-	$(LESS_GC) GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
 soak: ## run the demo a thousand times, and check that nothing changes or leaks; takes an hour
 	$(GO) test -tags soak -count=1 -timeout 5h -v -run '^TestSoak$$' ./cli

@@ -108,7 +108,7 @@ func (b *suiteBuilder) validateDocumentation(check *Check) {
 
 // validateDependencies checks that the module provides the probes, setting and other checks that a check relies on.
 func (b *suiteBuilder) validateDependencies(module *Module, check *Check) {
-	hasProbes := len(check.syncProbeFields()) > 0
+	hasProbes := len(check.Probes) > 0
 	if !hasProbes && module.Conclude == nil {
 		b.errorf("%s: has no Probes to judge", check.ID)
 	}

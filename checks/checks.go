@@ -128,10 +128,6 @@ type Check struct {
 	// If the judge returns no finding, the check is skipped when the probes had nothing to examine, and is unknown
 	// otherwise. A check without probes gets its findings from [Module.Conclude].
 	Probes []AnyProbe
-	// Looks is the name that Probes had in 0.3.0. Set either field; [Assemble] copies its value to the other field.
-	//
-	// Deprecated: Use Probes.
-	Looks []AnyProbe
 	// Needs lists checks of the same module that must pass on the same target before this one can.
 	// If one of them fails, it is reported as the root cause of this check's failure.
 	Needs []*Check
@@ -168,10 +164,6 @@ type Check struct {
 	// Implicit is set if a command adds the check to runs that did not ask for it. Its pass alone does not show that
 	// anything was checked.
 	Implicit bool
-
-	// assembledProbes is the value that Assemble last stored in both Probes and its deprecated alias, the field Looks.
-	// Comparing each field with this copy reveals which field a caller has changed since then.
-	assembledProbes []AnyProbe
 }
 
 // A Headline states a problem and its repair in a few words each; see [Check.Headline].
@@ -222,6 +214,6 @@ type Cluster struct {
 	// Obstacles maps members to a failure that may keep them from taking over. [Module.Conclude] still finds such a
 	// member in Able, and the report lists it in Unseen.
 	Obstacles map[string]FindingRef
-	// Statuses describe the members for people. Their content is not promised, and may change in any release.
+	// Statuses describe the members for people.
 	Statuses []member.Status
 }

@@ -13,7 +13,7 @@
 //   - [Scope] and [Observations], which its judge receives;
 //   - [Check.Pass], [Check.Warn] and [Check.Fail], which return a [Finding].
 //
-// Most other names serve this project's own modules, or are deprecated.
+// Most other names serve this project's own modules.
 //
 // # The directories below
 //
@@ -43,8 +43,7 @@
 // the root cause. A judge of a clustered service also returns a [Cluster], from which later modules conclude
 // how many more nodes the platform can lose.
 //
-// # Older names
+// # Stored names
 //
-// Release 0.3.0 called a probe a "look", its parameters "ask" and a probe error "unseen". Exported fields and JSON
-// keys keep those words, because programs and stored files depend on them.
+// Stored files, and the fields that hold their keys, call a probe's parameters "ask" and a probe error "unseen".
 package checks

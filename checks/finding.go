@@ -109,8 +109,7 @@ type Finding struct {
 
 	// For this project's own modules.
 
-	// Marks are further facts that this project's own modules state for the diagnosis. Its content is not promised, and
-	// may change in any release.
+	// Marks are further facts that this project's own modules state for the diagnosis.
 	Marks mark.Set
 
 	// The runner's conclusions and records. A judge leaves them alone.

@@ -25,11 +25,6 @@ func (in Input[T]) Set(inputs *Inputs, value T) {
 
 // Value returns the input's value in scope, and whether it was set.
 func (in Input[T]) Value(scope Scope) (T, bool) {
-	if value, ok := scope.Inputs.byName[in.Name].(T); ok {
-		return value, true
-	}
-
-	// Fall back to the settings, because programs written against version 0.3.0 store their inputs there.
-	value, ok := scope.Settings[in.Name].(T)
+	value, ok := scope.Inputs.byName[in.Name].(T)
 	return value, ok
 }

@@ -176,3 +176,12 @@ func IsResourceExhausted(err error) bool {
 func DefectMessage(format string, args ...any) string {
 	return "a defect in carbonio-check, please report it: " + fmt.Sprintf(format, args...)
 }
+
+// upgradedCode returns the code that a probe gives the error today. Releases up to 0.4.0 stored the error
+// carbonio.ErrAppserverDown with [CodeOther], so only its text identifies it in their observations.
+func (e ProbeError) upgradedCode() ErrorCode {
+	if e.Code == CodeOther && strings.Contains(e.Words, "carbonio-appserver does not respond to the carbonio command") {
+		return "appserver-down"
+	}
+	return e.Code
+}

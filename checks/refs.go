@@ -1,7 +1,6 @@
 package checks
 
 import (
-	"cmp"
 	"net"
 	"strconv"
 	"strings"
@@ -244,14 +243,4 @@ func ServiceTarget(service, node string) string { return service + serviceSepara
 // UnitRef returns a reference to a node's own finding that a systemd unit runs. The unit name has no suffix.
 func UnitRef(unit, node string) FindingRef {
 	return newRef(ServicesUnitsID, ServiceTarget(unit, node))
-}
-
-// PortOwnerRefs returns a reference to the finding that the unit behind a port runs.
-// It returns nil if the port belongs to none of Carbonio's units.
-func PortOwnerRefs(node string, port platform.Port) []FindingRef {
-	unit := cmp.Or(unitByPortNumber[port.Number], unitByComponent[port.Component])
-	if unit == "" || port.Exporter {
-		return nil
-	}
-	return []FindingRef{UnitRef(unit, node)}
 }

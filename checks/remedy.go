@@ -47,9 +47,6 @@ type Step struct {
 	Restarts string `json:"-"`
 	// Automation is set if the judge proposes the step for the generated playbook and script.
 	Automation *Automation `json:"-"`
-	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were
-	// written for 0.3.0 set it, in place of Automation.
-	State string `json:"-"`
 
 	// sentence and commands are the sources of Summary or Advice, and of Run. They hold the forms for both operating
 	// systems.

@@ -23,7 +23,7 @@ type probeKey struct{ subject, kind string }
 func (m *Module) Probes() []AnyProbe {
 	var probes []AnyProbe
 	for _, check := range m.Checks {
-		for _, probe := range check.syncProbeFields() {
+		for _, probe := range check.Probes {
 			if !slices.Contains(probes, probe) {
 				probes = append(probes, probe)
 			}

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/fixtures/manual"
 	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/x/xslices"
@@ -193,7 +194,7 @@ var (
 // draw returns the entry of a terminal report that has only this problem. It omits the row "why", which the page has.
 func (s sample) draw(t *testing.T, suite checks.Suite) string {
 	scope := s.testCase.Scope
-	judgement := runner.Judgement{Findings: []checks.Finding{s.finding}, Modules: suite.Modules()}
+	judgement := handmade.WithIncidents(runner.Judgement{Findings: []checks.Finding{s.finding}, Modules: suite.Modules()})
 	result := report.New(report.RunInfo{Vantages: scope.Vantages}, scope.Topology.Nodes, judgement, report.Options{})
 
 	section := manual.Draw(t, result, "\n 1. ")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"io"
 	"os"
 	"strings"
@@ -79,9 +80,15 @@ func newMutatedReportTest(tb testing.TB) func(*testing.T, uint64) {
 	var text strings.Builder
 	return func(t *testing.T, seed uint64) {
 		once.Do(func() {
-			original = reporting.Build(suite, demotest.MergedRun(t, suite, demo.Options{Broken: true}), nil, reporting.Options{})
-			original.Findings = original.Problems()
-			require.NoError(t, report.WriteJSON(&text, original))
+			whole := reporting.Build(suite, demotest.MergedRun(t, suite, demo.Options{Broken: true}), nil, reporting.Options{})
+			whole.Findings = whole.Problems()
+			problems, err := json.Marshal(whole)
+			require.NoError(t, err)
+
+			original, err = report.Read("problems.json", problems)
+			require.NoError(t, err)
+			whole.Entries = original.Entries
+			require.NoError(t, report.WriteJSON(&text, whole))
 		})
 
 		r, err := report.Read("report.json", []byte(mutate.New(seed, 0).MutateText(text.String())))

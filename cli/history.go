@@ -70,7 +70,7 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 
 	screen := terminal.Detect(env.Stdout)
 	screen.Verbose = verbose
-	return history.WriteTerminalWithSuite(env.Stdout, runs, screen, env.Suite)
+	return history.WriteTerminal(env.Stdout, runs, screen, env.Suite)
 }
 
 // checkLastRunAge prints the reason and returns app.ExitFailed if no run is stored or the last run is older than

@@ -101,11 +101,17 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 	require.NoError(t, err)
 	assert.Regexp(t, `^99 nodes: 8 new `, diff.String())
 
-	for i, f := range r.Findings {
-		if f.IsProblem() {
-			r.Findings[i].Waived = &report.Waived{Reason: "a new image is on its way"}
+	var until checks.Date
+	require.NoError(t, until.UnmarshalText([]byte("2999-01-01")))
+	var waivers []checks.Waiver
+	for _, entry := range r.Entries {
+		if len(entry.Blocked) == 0 { // A waiver would uncover the consequences.
+			waivers = append(waivers, checks.Waiver{Check: entry.Head.Check, Accept: checks.Fail, Reason: "a new image is on its way", Until: until})
 		}
 	}
+	record.Scope.Settings = checks.Settings{checks.Waivers.Key: waivers}
+	r = reporting.Build(assembleSuite(t), record, nil, reporting.Options{})
+	require.GreaterOrEqual(t, r.Summary.Waived, 6*99)
 
 	for _, write := range []func(io.Writer, report.Report) error{tty, report.WriteHTML, report.WriteMarkdown} {
 		assert.Equal(t, 6, countOnAllNodes(render(write)))

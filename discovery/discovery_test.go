@@ -294,7 +294,7 @@ func TestSingleServer(t *testing.T) {
 	assert.Equal(t, []string{"svc1 10.0.0.1 masterDirectoryServers mtaServers"}, describeNodes(topology))
 	assert.True(t, checks.Scope{Topology: topology}.IsSingleServer())
 	assert.True(t, topology.KnowsAllNodesWith(platform.ComponentFiles))
-	assert.Equal(t, []string{"z.example.org", "a.example.org", "b.example.org"}, topology.MailDomains())
+	assert.Equal(t, []string{"z.example.org", "a.example.org", "b.example.org"}, topology.Discovery.MailDomains)
 	assert.Equal(t, "webmail.example.org", topology.Discovery.WebmailHostname)
 	assert.Equal(t, []string{"10.0.0.1:389"}, p.dialed)
 }
@@ -362,7 +362,7 @@ func TestDefaultDomainIsTextInTheFilter(t *testing.T) {
 	topology := p.discover()
 
 	assert.Empty(t, describeGaps(topology))
-	assert.Equal(t, []string{"example.org"}, topology.MailDomains())
+	assert.Equal(t, []string{"example.org"}, topology.Discovery.MailDomains)
 }
 
 func TestNameFromLDAPAloneGetsNoLogin(t *testing.T) {

@@ -4,7 +4,6 @@ package history
 
 import (
 	"slices"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/news"
@@ -13,14 +12,9 @@ import (
 	"carbonio-check/report"
 )
 
-// Advance compares the current report with r, the previous run. It returns the new run to store, and the changes to
-// show. A lasting problem is shown again once remindAfter has passed since it was last shown.
-func (r Run) Advance(current report.Report, remindAfter time.Duration) (Run, []report.Change) {
-	return r.AdvanceBy(current, news.Rules{RemindAfter: remindAfter, RemindOfOutageAfter: remindAfter})
-}
-
-// AdvanceBy is like [Run.Advance], but takes all rules of a scheduled run.
-func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.Change) {
+// Advance compares the current report with r, the previous run. It returns the new run to store, and the changes that
+// the rules ask to show.
+func (r Run) Advance(current report.Report, rules news.Rules) (Run, []report.Change) {
 	next := Run{
 		Schema:   Schema,
 		Started:  current.Run.Started,

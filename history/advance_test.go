@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
@@ -80,7 +81,7 @@ func findingFor(symbol rune) checks.Finding {
 
 func reportOf(at time.Time, findings ...checks.Finding) report.Report {
 	run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}
-	return report.New(run, nil, runner.Judgement{Findings: findings}, report.Options{})
+	return report.New(run, nil, handmade.WithIncidents(runner.Judgement{Findings: findings}), report.Options{})
 }
 
 // simulateRuns returns the changes that are shown for one problem, run by run. A "!" after a character means that the
@@ -95,7 +96,7 @@ func simulateRuns(pattern string, interval time.Duration) string {
 		}
 		runs++
 
-		next, changes := last.AdvanceBy(reportOf(firstNight.Add(time.Duration(runs)*interval), findingFor(symbol)), usualRules)
+		next, changes := last.Advance(reportOf(firstNight.Add(time.Duration(runs)*interval), findingFor(symbol)), usualRules)
 		if strings.HasPrefix(pattern[i+1:], "!") {
 			last = next.WithChangesUndelivered(last)
 			continue
@@ -176,7 +177,7 @@ func TestTheReaderIsNeverMisled(t *testing.T) {
 			}
 
 			var changes []report.Change
-			last, changes = last.AdvanceBy(reportOf(now, findingFor(map[bool]rune{true: 'o', false: '.'}[isDown])), usualRules)
+			last, changes = last.Advance(reportOf(now, findingFor(map[bool]rune{true: 'o', false: '.'}[isDown])), usualRules)
 			for _, change := range changes {
 				lastHeard = change.Kind
 				if change.Kind == report.ChangeFlapping {
@@ -210,7 +211,7 @@ func TestAProblemThatWasFlappingCarriesOn(t *testing.T) {
 			firstNight.Format(time.RFC3339), test.past))
 		require.NoError(t, err)
 
-		_, changes := last.AdvanceBy(reportOf(firstNight.Add(oneDay), findingFor(test.symbol)), usualRules)
+		_, changes := last.Advance(reportOf(firstNight.Add(oneDay), findingFor(test.symbol)), usualRules)
 		assert.ElementsMatch(t, test.want, xslices.Map(changes, func(change report.Change) report.ChangeKind { return change.Kind }), test.past)
 	}
 }
@@ -234,7 +235,7 @@ func reportOfOutage(at time.Time, isDaily bool, symbol rune) report.Report {
 	if symbol == 'o' {
 		judgement.Services = []availability.Status{{Service: userservice.Webmail, State: userservice.Broken}}
 	}
-	return report.New(run, nil, judgement, report.Options{})
+	return report.New(run, nil, handmade.WithIncidents(judgement), report.Options{})
 }
 
 func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
@@ -263,7 +264,7 @@ func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 			result := reportOfOutage(now, rules.Kind != runkind.Outages, map[bool]rune{true: 'o', false: '.'}[unicode.IsUpper(symbol)])
 
 			var changes []report.Change
-			if last, changes = last.AdvanceBy(result, rules); len(changes) > 0 {
+			if last, changes = last.Advance(result, rules); len(changes) > 0 {
 				shown = append(shown, fmt.Sprint(i+1, " ", changes[0].Kind))
 			}
 		}
@@ -276,12 +277,12 @@ func TestTheFiveMinuteRunStoresTheNewNameOfAKnownOutage(t *testing.T) {
 	rules := usualRules
 	rules.Kind = runkind.Outages
 
-	last, _ := Run{}.AdvanceBy(reportOfOutage(firstNight, false, 'o'), rules)
+	last, _ := Run{}.Advance(reportOfOutage(firstNight, false, 'o'), rules)
 	require.Len(t, last.Problems, 1)
 	last.Problems[0].FingerprintVersion--
 
 	withCause := reportOfOutage(firstNight.Add(5*time.Minute), true, 'o')
-	last, changes := last.AdvanceBy(withCause, rules)
+	last, changes := last.Advance(withCause, rules)
 	assert.Empty(t, changes)
 	require.Len(t, last.Problems, 1)
 	assert.Equal(t, unitCheck.ID, last.Problems[0].Check)

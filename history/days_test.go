@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
@@ -175,7 +176,7 @@ func TestHistoryBesideFrequentPartialRuns(t *testing.T) {
 	stored, _, err := ReadDays(dir, NewestRuns)
 	require.NoError(t, err)
 	var screen strings.Builder
-	require.NoError(t, WriteTerminal(&screen, stored, terminal.Terminal{Width: 120}))
+	require.NoError(t, WriteTerminal(&screen, stored, terminal.Terminal{Width: 120}, checks.Suite{}))
 
 	assert.Contains(t, screen.String(), "314 other runs not shown")
 	assert.Equal(t, 12, strings.Count(screen.String(), " 03:00  ready"))
@@ -187,7 +188,7 @@ func TestHistoryBesideFrequentPartialRuns(t *testing.T) {
 
 	stored, _, err = ReadDays(dir, EvenlySpacedRuns)
 	require.NoError(t, err)
-	charts := Charts(stored)
+	charts := chartsOf(stored)
 	require.Len(t, charts, 2)
 	assert.Equal(t, 40, charts[1].Curves[0].Runs)
 }
@@ -203,7 +204,7 @@ func TestTrendsNameTheDayOfTheWarning(t *testing.T) {
 
 	stored, _, err := ReadDays(dir, EvenlySpacedRuns)
 	require.NoError(t, err)
-	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "full on "+firstNight.AddDate(0, 0, 204).Format(time.DateOnly))
+	assert.Contains(t, chartsOf(stored)[0].Curves[0].Amounts, "full on "+firstNight.AddDate(0, 0, 204).Format(time.DateOnly))
 }
 
 // BenchmarkFullStore measures what a run with --changes spends on the history of a single server.

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report"
@@ -27,14 +28,14 @@ func reportWithNodes(source string, others ...string) report.Report {
 	}
 
 	run := report.RunInfo{Started: firstNight, NodeSource: source, Vantages: []checks.Vantage{{Node: "svc1"}}}
-	return report.New(run, nodes, runner.Judgement{Findings: findings}, report.Options{})
+	return report.New(run, nodes, handmade.WithIncidents(runner.Judgement{Findings: findings}), report.Options{})
 }
 
 // changesOfLast returns the changes of the last of the reports.
 func changesOfLast(reports ...report.Report) (changes []report.Change) {
 	var run Run
 	for _, current := range reports {
-		run, changes = run.AdvanceBy(current, usualRules)
+		run, changes = run.Advance(current, usualRules)
 	}
 	return changes
 }
@@ -61,10 +62,10 @@ func TestANodeThatIsGoneIsToldOnce(t *testing.T) {
 }
 
 func TestAnUndeliveredDepartureIsToldAgain(t *testing.T) {
-	first, _ := Run{}.AdvanceBy(reportWithNodes("/etc/hosts", "video"), usualRules)
-	second, _ := first.AdvanceBy(reportWithNodes("/etc/hosts"), usualRules)
+	first, _ := Run{}.Advance(reportWithNodes("/etc/hosts", "video"), usualRules)
+	second, _ := first.Advance(reportWithNodes("/etc/hosts"), usualRules)
 
-	_, changes := second.WithChangesUndelivered(first).AdvanceBy(reportWithNodes("/etc/hosts"), usualRules)
+	_, changes := second.WithChangesUndelivered(first).Advance(reportWithNodes("/etc/hosts"), usualRules)
 	assert.Len(t, changes, 1)
 }
 
@@ -82,8 +83,8 @@ func TestTheProblemsThatAGoneNodeHasFoundEndUnchecked(t *testing.T) {
 	fleet.Run.Vantages = append(fleet.Run.Vantages, checks.Vantage{Node: "down"})
 	fleet.Findings[1].Vantage = "down"
 
-	first, _ := Run{}.AdvanceBy(fleet, usualRules)
-	second, changes := first.AdvanceBy(reportWithNodes("an inventory"), usualRules)
+	first, _ := Run{}.Advance(fleet, usualRules)
+	second, changes := first.Advance(reportWithNodes("an inventory"), usualRules)
 	assert.Equal(t, "down is no longer among the nodes", changes[1].Reason)
 	assert.False(t, second.Problems[0].isActive())
 }

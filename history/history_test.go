@@ -1,6 +1,7 @@
 package history
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/timeline"
 	"carbonio-check/report"
 )
 
@@ -25,8 +28,21 @@ func newResult(check string, status checks.Status, message string) report.Result
 	return report.Result{Check: check, Target: "svc1", Vantage: "svc1", Status: status, Message: message}
 }
 
+var weeklyReminders = news.Rules{RemindAfter: week, RemindOfOutageAfter: week}
+
+// newReport returns a report of svc1. It is read from JSON, which groups the findings into entries.
 func newReport(at time.Time, findings ...report.Result) report.Report {
-	return report.Report{Run: report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}, Findings: findings}
+	run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}
+	encoded, err := json.Marshal(report.Report{Schema: report.Schema, Run: run, Findings: findings})
+	if err != nil {
+		panic(err)
+	}
+
+	read, err := report.Read("report.json", encoded)
+	if err != nil {
+		panic(err)
+	}
+	return read
 }
 
 // TestAMonth simulates a month of nightly runs. Each problem is shown when it appears, when it is fixed, and once a
@@ -68,7 +84,7 @@ func TestAMonth(t *testing.T) {
 			newResult("kafka.quorum", quorum, "the quorum is lost"),
 			expiring)
 
-		next, changes := last.Advance(nightly, week)
+		next, changes := last.Advance(nightly, weeklyReminders)
 		for _, c := range changes {
 			got = append(got, fmt.Sprintf("%d: %s %s %s", night, c.Kind, c.Check, c.Status))
 		}
@@ -97,7 +113,7 @@ func TestAMonth(t *testing.T) {
 // A lasting problem is shown again, even after the clock has been set back.
 func TestReminders(t *testing.T) {
 	disk := newResult("storage.space", checks.Warn, "/opt is running out of space")
-	last, changes := Run{}.Advance(newReport(firstNight, disk), week)
+	last, changes := Run{}.Advance(newReport(firstNight, disk), weeklyReminders)
 	require.Len(t, changes, 1)
 
 	tests := []struct {
@@ -106,7 +122,7 @@ func TestReminders(t *testing.T) {
 	}{{6, ""}, {7, report.ChangeReminder}, {8, ""}, {-300, ""}, {-294, ""}, {-293, report.ChangeReminder}}
 
 	for _, test := range tests {
-		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, test.days), disk), week)
+		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, test.days), disk), weeklyReminders)
 		kind := report.ChangeKind("")
 		if len(changes) > 0 {
 			kind = changes[0].Kind
@@ -118,8 +134,8 @@ func TestReminders(t *testing.T) {
 // Changes that were not shown to anybody are shown by the next run.
 func TestUnreportedChangesStayNew(t *testing.T) {
 	disk := newResult("storage.space", checks.Fail, "/opt is full")
-	quiet, _ := Run{}.Advance(newReport(firstNight), week)
-	unreported, changes := quiet.Advance(newReport(firstNight.AddDate(0, 0, 1), disk), week)
+	quiet, _ := Run{}.Advance(newReport(firstNight), weeklyReminders)
+	unreported, changes := quiet.Advance(newReport(firstNight.AddDate(0, 0, 1), disk), weeklyReminders)
 	require.Len(t, changes, 1)
 
 	s := openStore(t, t.TempDir())
@@ -129,7 +145,7 @@ func TestUnreportedChangesStayNew(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, firstNight, last.Told)
 
-	_, again := last.Advance(now, week)
+	_, again := last.Advance(now, weeklyReminders)
 	require.Len(t, again, 1)
 	assert.Equal(t, report.ChangeNew, again[0].Kind)
 }
@@ -148,7 +164,7 @@ func TestACutFile(t *testing.T) {
 	store := openStore(t, dir)
 
 	for i := range 2 {
-		run, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, i), newResult("dns.mx", checks.Fail, "wrong")), week)
+		run, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, i), newResult("dns.mx", checks.Fail, "wrong")), weeklyReminders)
 		require.NoError(t, store.Save(run))
 	}
 
@@ -251,7 +267,7 @@ func TestTrends(t *testing.T) {
 	for day := range 10 {
 		result := newResult("storage.space", checks.Pass, "")
 		result.Measured = map[string]float64{"storage_free_bytes": float64(100-2*day) * 1e9, "storage_free_ratio": 0.5}
-		next, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, day), result), week)
+		next, _ := Run{}.Advance(newReport(firstNight.AddDate(0, 0, day), result), weeklyReminders)
 		runs = append(runs, next)
 	}
 
@@ -267,10 +283,10 @@ func TestTrends(t *testing.T) {
 	assert.False(t, falls)
 
 	var page strings.Builder
-	require.NoError(t, report.WriteHTMLWithTrends(&page, report.Report{}, Charts(runs)))
+	require.NoError(t, report.WriteHTMLWithHistory(&page, report.Report{}, timeline.Timeline{}, chartsOf(runs)))
 	assert.Contains(t, page.String(), `points="3.0,3.0 29.0,`)
 	assert.Contains(t, page.String(), `237.0,9.1"/></svg> <span><b>100 GB → 82 GB in 9 days; at this rate, full on 2027-01-20</b>`)
-	assert.Empty(t, Charts(runs[:1]), "one run gives no trend")
+	assert.Empty(t, chartsOf(runs[:1]), "one run gives no trend")
 
 	runs[9].Nodes = []string{"svc1.example.com"} // The node now reports its full name.
 
@@ -301,7 +317,7 @@ func TestNewCauseOfAnOldFailure(t *testing.T) {
 		{newResult(cause.Check, checks.Pass, "resolve"), newResult(symptom.Check, checks.Pass, "is reachable")},
 	} {
 		var changes []report.Change
-		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, night), findings...), week)
+		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, night), findings...), weeklyReminders)
 		for _, change := range changes {
 			got = append(got, fmt.Sprintf("%d: %s %s", night, change.Kind, change.Check))
 			assert.Equal(t, firstNight, change.Since)
@@ -323,3 +339,5 @@ func TestAnotherUsersLinkDoesNotMoveTheStore(t *testing.T) {
 	_, _, err = ReadRuns(link, NewestRuns)
 	require.ErrorContains(t, err, "a link that belongs to another user")
 }
+
+func chartsOf(runs []Run) []report.Chart { return drawCharts(followValues(runs, checks.Suite{})) }

@@ -28,7 +28,7 @@ type reader struct {
 // read fails the test if a message repeats what the reader knows, or if the reader is wrong after it.
 func (r *reader) read(t *testing.T, result report.Report, rules news.Rules, truth rune, isDelivered bool, story string) {
 	t.Helper()
-	next, changes := r.last.AdvanceBy(result, rules)
+	next, changes := r.last.Advance(result, rules)
 	if len(changes) > 0 && !isDelivered {
 		r.last = next.WithChangesUndelivered(r.last)
 		return
@@ -93,7 +93,7 @@ func TestTheFiveMinuteRunTellsOfALastingOverloadOnceADay(t *testing.T) {
 		symbol := map[bool]rune{true: '.', false: 'b'}[elapsed == 25*time.Minute || elapsed == 2*time.Hour]
 
 		var changes []report.Change
-		if last, changes = last.AdvanceBy(reportOfOutage(firstNight.Add(elapsed), false, symbol), news.Rules{Kind: runkind.Outages}); len(changes) > 0 {
+		if last, changes = last.Advance(reportOfOutage(firstNight.Add(elapsed), false, symbol), news.Rules{Kind: runkind.Outages}); len(changes) > 0 {
 			told = append(told, elapsed)
 		}
 	}
@@ -107,7 +107,7 @@ func TestAnOverloadThatAnEarlierReleaseHasToldIsNoNews(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, symbol := range "b." {
-		_, changes := last.AdvanceBy(reportOf(firstNight.Add(time.Hour), findingFor(symbol)), usualRules)
+		_, changes := last.Advance(reportOf(firstNight.Add(time.Hour), findingFor(symbol)), usualRules)
 		assert.Empty(t, changes, string(symbol))
 	}
 }

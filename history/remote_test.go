@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -41,7 +42,7 @@ func (j job) report(status checks.Status) report.Report {
 		}
 		findings = append(findings, finding)
 	}
-	return report.New(run, nodes, runner.Judgement{Findings: findings}, report.Options{})
+	return report.New(run, nodes, handmade.WithIncidents(runner.Judgement{Findings: findings}), report.Options{})
 }
 
 // run returns the kinds of the job's changes, and stores the run with save.
@@ -51,7 +52,7 @@ func (j job) run(t *testing.T, store *Store, save func(*Store, Run) error, statu
 	last, _, err := store.LastComparableRun(current, "the same machine")
 	require.NoError(t, err)
 
-	next, changes := last.AdvanceBy(current, usualRules)
+	next, changes := last.Advance(current, usualRules)
 	next.Machine = "the same machine"
 	require.NoError(t, save(store, next))
 	return xslices.Map(changes, func(change report.Change) report.ChangeKind { return change.Kind })

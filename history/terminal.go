@@ -13,15 +13,9 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// WriteTerminal writes the results of the runs, the problems that did not last, and the values that have moved.
-// There must be at least one run.
-func WriteTerminal(w io.Writer, runs []Run, term terminal.Terminal) error {
-	return WriteTerminalWithSuite(w, runs, term, checks.Suite{})
-}
-
-// WriteTerminalWithSuite is like [WriteTerminal], but describes the suite's metrics in words, and knows which of them are
-// getting worse.
-func WriteTerminalWithSuite(w io.Writer, runs []Run, term terminal.Terminal, suite checks.Suite) error {
+// WriteTerminal writes the results of the runs, the problems that did not last, and the values that have moved. The suite
+// describes the metrics in words, and tells which are getting worse. There must be at least one run.
+func WriteTerminal(w io.Writer, runs []Run, term terminal.Terminal, suite checks.Suite) error {
 	values := followValues(runs, suite)
 	past := newTimeline(runs, values, term.Verbose)
 

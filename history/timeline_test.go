@@ -86,7 +86,7 @@ func TestManualSamplesShowAMonthOfBothTimers(t *testing.T) {
 	require.Less(t, len(stored), maxStoredRuns+30)
 
 	var screen, page strings.Builder
-	require.NoError(t, WriteTerminalWithSuite(&screen, stored, terminal.Terminal{Width: 80}, assembleSuite(t)))
+	require.NoError(t, WriteTerminal(&screen, stored, terminal.Terminal{Width: 80}, assembleSuite(t)))
 	manual.CompareSamples(t, "..", manual.FromHistory, map[string]string{"month": screen.String()})
 
 	require.NoError(t, WriteHTML(&page, report.Report{}, stored, assembleSuite(t)))
@@ -205,7 +205,7 @@ func TestRunsNameWhatTheyFound(t *testing.T) {
 	failure.Target = "deferred"
 	current := newReport(firstNight, warning, failure)
 	current.Verdict, current.Summary = runner.VerdictNotReady, report.Summary{Warn: 1, Fail: 1}
-	shown, _ := Run{}.Advance(current, week)
+	shown, _ := Run{}.Advance(current, weeklyReminders)
 	unreported := shown.WithChangesUnreported(Run{})
 
 	asReleased := func(run Run) Run {
@@ -232,7 +232,7 @@ func TestALineNamesTheNodesAndCountsWhatDoesNotFit(t *testing.T) {
 
 	draw := func(term terminal.Terminal) string {
 		var screen strings.Builder
-		require.NoError(t, WriteTerminal(&screen, []Run{run}, term))
+		require.NoError(t, WriteTerminal(&screen, []Run{run}, term, checks.Suite{}))
 		return screen.String()
 	}
 	assert.Contains(t, draw(terminal.Terminal{Width: 80}), "\n  ✗ 2026-12-01 03:00  outage  mta1: Postfix is stopped; 2 more\n")

@@ -108,15 +108,3 @@ func (t Topology) BrokerIDs() map[string]string {
 	}
 	return nil
 }
-
-// MailDomains returns the domains that receive the platform's mail, starting with [Topology.MailDomain].
-// Only a discovery finds more than one.
-func (t Topology) MailDomains() []string {
-	if t.Discovery != nil && len(t.Discovery.MailDomains) > 0 {
-		return t.Discovery.MailDomains
-	}
-	if domain := t.MailDomain(); domain != "" {
-		return []string{domain}
-	}
-	return nil
-}

@@ -91,10 +91,6 @@ type dividedRemedy struct {
 func (a automator) divide(result Result, steps checks.Remedy) dividedRemedy {
 	divided := dividedRemedy{needsPerson: result.Status == checks.Unknown}
 	for _, step := range steps {
-		if step.Automation == nil && step.State != "" && step.Repeatable {
-			step.Automation = shellAutomation(result, step)
-		}
-
 		divided.needsPerson = divided.needsPerson || a.isLeftToPerson(result, step)
 		if divided.needsPerson || step.Automation == nil {
 			divided.manual = append(divided.manual, step)

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/report/terminal"
@@ -18,7 +18,7 @@ import (
 )
 
 func editRemedy() checks.Remedy {
-	return checks.Fixf("Correct /etc/table.").Automate(fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"})
+	return checks.Fixf("Correct /etc/table.").Automate(handmade.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"})
 }
 
 // reportOnNodes returns the report of a run on the vantages, in a platform of the nodes a and b.
@@ -27,7 +27,7 @@ func reportOnNodes(inventories, vantages []string, findings ...checks.Finding) R
 	for _, node := range vantages {
 		run.Vantages = append(run.Vantages, checks.Vantage{Node: node, Phase: checks.Preinstall})
 	}
-	return New(run, carbonioNodes("a", "b"), runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{})
+	return New(run, carbonioNodes("a", "b"), handmade.WithIncidents(runner.Judgement{Findings: findings, Modules: catalogue().Modules()}), Options{})
 }
 
 func renderScreen(t *testing.T, report Report, term terminal.Terminal) string {
@@ -176,14 +176,14 @@ func TestAMachineThatMustBeRenamedGetsTheCommandAndNoScript(t *testing.T) {
 }
 
 func TestACommandThatMustFollowAnEditStaysOnTheScreen(t *testing.T) {
-	edit := fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}
+	edit := handmade.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}
 	remedy := checks.Fixf("Correct /etc/table.").Automate(editAndReload{edit})
 
 	screen := renderScreen(t, reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", remedy)), terminal.Terminal{})
 	assert.Regexp(t, `\+ red 3\n +Then run on a:\n +reload\n`, screen)
 }
 
-type editAndReload struct{ fix.ReplaceLine }
+type editAndReload struct{ handmade.ReplaceLine }
 
 func (a editAndReload) Command() shell.Command {
 	return safecmd.Chain(a.ReplaceLine.Command(), shell.Commandf("reload"))

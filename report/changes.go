@@ -142,7 +142,7 @@ func listChangedEntries(kind ChangeKind, changes []Change, report Report) []*pro
 		hasChanged[change.Key()] = true
 	}
 
-	results, incidents := report.Findings, report.overview().incidents
+	results, incidents := report.Findings, report.Entries
 	parts := incident.Select(incidents, func(member incident.Member) bool { return hasChanged[results[member.Finding].Key()] })
 
 	return xslices.Map(parts, func(part incident.Incident) *problemEntry {

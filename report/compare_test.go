@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -157,7 +158,7 @@ func TestDiffAfterRenaming(t *testing.T) {
 		run.Vantages[0].Node = node
 		f := newFinding(checks.Fail, "services.units", "carbonio-files on "+node, "is stopped")
 		f.Vantage = node
-		return New(run, []platform.Node{{Name: node}}, runner.Judgement{Findings: []checks.Finding{f}}, Options{})
+		return New(run, []platform.Node{{Name: node}}, handmade.WithIncidents(runner.Judgement{Findings: []checks.Finding{f}}), Options{})
 	}
 
 	for _, names := range [][2]string{{"svc1", "svc1.example.com"}, {"svc1.example.com", "svc1"}} {
@@ -193,7 +194,7 @@ func TestBrokenPathThatGrowsIntoAGroupIsNew(t *testing.T) {
 	part.Status = checks.Skip
 	part.BlockedBy = &Ref{checks.NetworkPingID, "b"}
 	part.Evidence = map[string]string{"fail": "does not respond"}
-	after := Report{Findings: []Result{{Check: checks.NetworkPingID, Target: "b", Status: checks.Fail}, part}}
+	after := withEntries(Report{Findings: []Result{{Check: checks.NetworkPingID, Target: "b", Status: checks.Fail}, part}})
 
 	for fingerprint, want := range map[string]ChangeKind{"": ChangeModified, "832b390e7b2abd77": ChangeNew} {
 		edge.Fingerprint = fingerprint

@@ -9,8 +9,8 @@
 // have come from a file or a server is sanitized. This happens once, so no format has to do it. The JSON format
 // is the Report itself, with the states of the subjects. See report.go, result.go and sanitize.go.
 //
-// The diagnosis's incidents become [Report.Entries]. If a report has none that match its findings, because an earlier
-// release wrote it or a program assembled it, the diagnosis groups those findings. See incidents.go.
+// The diagnosis's incidents become [Report.Entries]. If a stored report has none that match its findings, the diagnosis
+// groups those findings. See stored_entries.go.
 //
 // # Collapse
 //

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -35,7 +36,7 @@ func TestTheExampleInventoryIsShownOnceWithItsCommand(t *testing.T) {
 			Inventories: []string{"a.example.com,b.example.com"},
 			Login:       AnsibleLogin{IsKnown: true, Options: []string{"-u", "admin"}},
 		}
-		result := New(run, nil, runner.Judgement{Verdict: runner.VerdictNotReady, Findings: findings}, Options{Invocation: invoked})
+		result := New(run, nil, handmade.WithIncidents(runner.Judgement{Verdict: runner.VerdictNotReady, Findings: findings}), Options{Invocation: invoked})
 
 		var screen strings.Builder
 		require.NoError(t, WriteTerminal(&screen, result, terminal.Terminal{Width: 80}))

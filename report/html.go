@@ -51,14 +51,11 @@ var htmlFuncs = template.FuncMap{
 
 // WriteHTML writes the report as one self-contained HTML page.
 // The page is complete even without its style and script, which Jenkins blocks.
-func WriteHTML(w io.Writer, report Report) error { return WriteHTMLWithTrends(w, report, nil) }
-
-// WriteHTMLWithTrends is like [WriteHTML], and adds charts of the values that earlier runs measured.
-func WriteHTMLWithTrends(w io.Writer, report Report, trends []Chart) error {
-	return WriteHTMLWithHistory(w, report, timeline.Timeline{}, trends)
+func WriteHTML(w io.Writer, report Report) error {
+	return WriteHTMLWithHistory(w, report, timeline.Timeline{}, nil)
 }
 
-// WriteHTMLWithHistory is like [WriteHTMLWithTrends], and adds what the earlier runs have found.
+// WriteHTMLWithHistory is like [WriteHTML], and adds what earlier runs have found, with charts of the values that they measured.
 func WriteHTMLWithHistory(w io.Writer, report Report, past timeline.Timeline, trends []Chart) error {
 	page := newHTMLPage(report)
 	page.Past, page.Trends = past, trends

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/timeline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -177,7 +178,7 @@ func TestHTMLIsSelfContained(t *testing.T) {
 	trends := []Chart{{Metric: hostile, Curves: []Curve{{Points: hostile, Of: hostile, Amounts: hostile}}}}
 
 	for name, r := range reports {
-		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithTrends(w, r, trends) }, r)
+		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithHistory(w, r, timeline.Timeline{}, trends) }, r)
 		assert.NotRegexp(t, `%!|ZgotmplZ|<no value>`, page, "%s: a template value is missing", name)
 		assert.NotContains(t, page, "<img", name)
 		assert.Equal(t, 1, strings.Count(page, "<script"), name)
@@ -226,7 +227,7 @@ func TestHTMLContents(t *testing.T) {
 	}
 
 	for name, r := range tests {
-		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithTrends(w, r, []Chart{{}}) }, r)
+		page := render(t, func(w io.Writer, r Report) error { return WriteHTMLWithHistory(w, r, timeline.Timeline{}, []Chart{{}}) }, r)
 		contents := htmlBetween(t, page, "<nav>", "</nav>")
 		links := regexp.MustCompile(`<a href="#(.*)">(.*)</a>`).FindAllStringSubmatch(contents, -1)
 		sections := regexp.MustCompile(`(?s)<section id="(.*?)".*?<h2>(.*?)</h2>`).FindAllStringSubmatch(page, -1)
@@ -409,11 +410,11 @@ func TestNodeStates(t *testing.T) {
 	for name, test := range tests {
 		test.Status = checks.Fail
 		test.Vantage = a
-		page := newHTMLPage(Report{
+		page := newHTMLPage(withEntries(Report{
 			Run:      newRun("a", "b"),
 			Platform: Platform{Nodes: []Node{{Name: a}, {Name: b}}},
 			Findings: []Result{test.Result},
-		})
+		}))
 
 		assert.Equal(t, []nodeState{test.a, test.b}, []nodeState{page.HealthOf(a).State(), page.HealthOf(b).State()},
 			name)
@@ -435,12 +436,12 @@ func TestALargePlatformIsDrawnWorstFirst(t *testing.T) {
 		}
 	}
 
-	tier := newHTMLPage(report).DrawnTiers()[0]
+	tier := newHTMLPage(withEntries(report)).DrawnTiers()[0]
 	assert.Equal(t, []string{"n90"}, tier.Boxes[0].Nodes)
 	assert.Equal(t, 100-maxBoxesPerTier, tier.OmittedNodes)
 
 	report.Findings = report.Findings[:1]
-	rest := newHTMLPage(report).DrawnTiers()[0].Boxes[1]
+	rest := newHTMLPage(withEntries(report)).DrawnTiers()[0].Boxes[1]
 	assert.Len(t, rest.Nodes, 99)
 	assert.Equal(t, nodeStateNotCounted, rest.State(), "a node that was not observed is not green")
 }

@@ -32,7 +32,7 @@ func WriteJSON(w io.Writer, report Report) error {
 		findings[i] = jsonResult{&report.Findings[i], report.Findings[i].errorLines}
 	}
 
-	report.Entries = append([]incident.Incident{}, report.overview().incidents...)
+	report.Entries = append([]incident.Incident{}, report.Entries...)
 
 	document := struct {
 		Report

@@ -113,14 +113,6 @@ func TestJUnitConsequences(t *testing.T) {
 	}
 }
 
-// A report that was reduced to its changes may have a consequence without its root cause.
-func TestJUnitWithoutTheCause(t *testing.T) {
-	r := faultsScenario().report(Options{})
-	r.Findings = slices.DeleteFunc(r.Findings, func(f Result) bool { return f.BlockedBy == nil })
-	require.NotEmpty(t, r.Findings)
-	require.Contains(t, render(t, WriteJUnit, r), `name="`+r.Findings[0].Check)
-}
-
 func TestJUnitSuites(t *testing.T) {
 	suites := checkJUnit(t, fleetScenario().report(Options{})).Suites
 	require.Len(t, suites, 16, "15 nodes and the platform")

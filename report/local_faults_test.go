@@ -116,7 +116,7 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 		{Check: "kafka.transactions", Status: checks.Fail, Stopped: true, CausedBy: &Ref{"zookeeper.mode", "svc3"}},
 	}
 
-	assert.Equal(t, "zookeeper.mode", Report{Findings: findings}.overview().entries()[0].lines[0].check)
+	assert.Equal(t, "zookeeper.mode", withEntries(Report{Findings: findings}).overview().entries()[0].lines[0].check)
 }
 
 // The terminal wraps long commands, so even a short report may not fit on the screen.

@@ -18,7 +18,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 	nodes := newNodeNameSet(r.AllNodeNames())
 
 	byKey := map[string]news.Facts{}
-	for _, listed := range r.overview().incidents {
+	for _, listed := range r.Entries {
 		harm, services := r.harmOf(listed)
 		mayHarm := harm == news.Harmless && mayAffectService(listed)
 		clusterOutages := r.describeClusterOutages(listed)

@@ -66,7 +66,7 @@ func listOpenNews(report Report, open map[string]Change) []news.Item {
 	page.hidesErrorLines = true
 	page.entryNumbers = nil
 	page.quotedCauses = map[string]bool{}
-	results, incidents := report.Findings, report.overview().incidents
+	results, incidents := report.Findings, report.Entries
 	changeOf := func(member incident.Member) Change { return open[results[member.Finding].Key()] }
 
 	parts := incident.Select(incidents, func(member incident.Member) bool { return changeOf(member).Kind != noChange })

@@ -3,7 +3,6 @@ package report
 // This file prepares everything that more than one format shows, so that the formats agree.
 
 import (
-	"hash/maphash"
 	"sync"
 
 	"carbonio-check/checks"
@@ -13,8 +12,7 @@ import (
 
 // An overview holds the conclusions of a report. The formats share it, and must not modify it.
 type overview struct {
-	incidents []incident.Incident
-	subjects  []*resultTotals
+	subjects []*resultTotals
 	// screenSubjects is like subjects, for the terminal.
 	screenSubjects []*resultTotals
 	// sections holds the sections that have at least one problem, the most serious first.
@@ -48,32 +46,8 @@ type entryCounts struct {
 
 // An overviewCache holds the overview of a report, once a format has asked for it.
 type overviewCache struct {
-	mu sync.Mutex
-	// digest identifies the findings of the overview, because a caller may modify a report between two formats.
-	digest   uint64
+	once     sync.Once
 	overview *overview
-}
-
-var digestSeed = maphash.MakeSeed()
-
-// digestOf returns a hash of the fields that decide where and how the results are listed.
-func digestOf(results []Result) uint64 {
-	type listing struct {
-		check, target, vantage, message, remedy string
-		status                                  checks.Status
-		stopped                                 bool
-		waived                                  *Waived
-		blockedBy, causedBy                     *Ref
-	}
-
-	var hash maphash.Hash
-	hash.SetSeed(digestSeed)
-	for i := range results {
-		r := &results[i]
-		maphash.WriteComparable(&hash,
-			listing{r.Check, r.Target, r.Vantage, r.Message, r.Remedy, r.Status, r.Stopped, r.Waived, r.BlockedBy, r.CausedBy})
-	}
-	return hash.Sum64()
 }
 
 // overview returns the report's conclusions. They are computed once for all formats, unless the report was not made by
@@ -83,27 +57,20 @@ func (r Report) overview() *overview {
 		return newOverview(r)
 	}
 
-	r.cache.mu.Lock()
-	defer r.cache.mu.Unlock()
-
-	if digest := digestOf(r.Findings); r.cache.overview == nil || r.cache.digest != digest {
-		r.cache.digest = digest
-		r.cache.overview = newOverview(r)
-	}
+	r.cache.once.Do(func() { r.cache.overview = newOverview(r) })
 	return r.cache.overview
 }
 
 func newOverview(report Report) *overview {
-	results, incidents := report.Findings, report.incidents()
-	entries := newEntries(incidents.Open, results)
+	results := report.Findings
+	entries := newEntries(report.Entries, results)
 	placeExampleInventory(entries)
 
 	o := &overview{
-		incidents:     incidents.Open,
 		subjects:      totalsBySubject(results, report.modules, Result.Subject),
 		sections:      splitIntoSections(entries),
-		waivedOutages: newEntries(incidents.AcceptedOutages, results),
-		counts:        countEntries(incidents.Open),
+		waivedOutages: newEntries(report.acceptedOutages, results),
+		counts:        countEntries(report.Entries),
 		entriesByKey:  map[string]*problemEntry{},
 		numbersByRef:  map[string]int{},
 		verdictCounts: countVerdictsOnProblems(results),

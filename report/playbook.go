@@ -144,7 +144,7 @@ func automationKey(steps checks.Remedy) string {
 	var key strings.Builder
 	encoder := json.NewEncoder(&key)
 	for _, step := range steps {
-		_ = encoder.Encode([]any{step, step.Here, step.State, step.Automation}) // These types always encode.
+		_ = encoder.Encode([]any{step, step.Here, step.Automation}) // These types always encode.
 	}
 	return key.String()
 }
@@ -210,27 +210,6 @@ func (b *playbookBuilder) requireAddresses(addresses []checks.NodeAddress) {
 func (b *playbookBuilder) addComment(heading string, steps checks.Remedy, nodes []string) {
 	script := formatRemedies([]checks.Remedy{b.describer.assignRemedyToNodes(steps, nodes)})
 	b.play.AddComment(heading, "  "+strings.ReplaceAll(script, "\n", "\n  "))
-}
-
-// shellAutomation returns the task for a step of a module that was written for 0.3.0, which knew no typed actions.
-// The task reports a change if the step's state command prints something else afterwards.
-func shellAutomation(result Result, step checks.Step) *checks.Automation {
-	script := strings.Join([]string{
-		"state() { bash -c " + shell.Quote(step.State).String() + " 2>&1 | cksum; }",
-		"before=$(state)",
-		"DEBIAN_FRONTEND=noninteractive bash -ec " + shell.Quote(step.Run).String() + " </dev/null || exit",
-		`[ "$(state)" = "$before" ] || echo CHANGED`,
-	}, "\n")
-
-	return &checks.Automation{Tasks: []checks.Task{{
-		Name:   result.Check + ": " + result.checkTitle,
-		Module: "ansible.builtin.shell",
-		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText(script + "\n")},
-		Keywords: map[string]checks.TaskValue{
-			"register":     checks.TaskText("result"),
-			"changed_when": checks.TaskExpression(`result.stdout.endswith("CHANGED")`),
-		},
-	}}}
 }
 
 // manualFixReason returns why the steps of the result's remedy are left to a person.

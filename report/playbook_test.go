@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
@@ -26,7 +27,7 @@ func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, 
 		t,
 		WritePlaybook,
 		New(RunInfo{Inventories: []string{"inventory"}}, nodes,
-			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{}),
+			handmade.WithIncidents(runner.Judgement{Findings: findings, Modules: catalogue().Modules()}), Options{}),
 	)
 
 	var plays []struct {
@@ -143,7 +144,7 @@ func TestPlaybookDoesNotVisitOtherMachines(t *testing.T) {
 	run := RunInfo{Inventories: []string{"inventory"}, Vantages: []checks.Vantage{{Node: "backup", Phase: checks.Preinstall}}}
 	judgement := runner.Judgement{Findings: []checks.Finding{failureOn("a", "hosts.nodes", remedy)}, Modules: catalogue().Modules()}
 	nodes := append(carbonioNodes("a"), platform.Node{Name: "backup"})
-	assert.NotContains(t, render(t, WritePlaybook, New(run, nodes, judgement, Options{})), `"backup"`)
+	assert.NotContains(t, render(t, WritePlaybook, New(run, nodes, handmade.WithIncidents(judgement), Options{})), `"backup"`)
 }
 
 func TestPlaybookKeepsTextAsText(t *testing.T) {
@@ -153,13 +154,6 @@ func TestPlaybookKeepsTextAsText(t *testing.T) {
 	playbook, tasks := renderPlaybook(t, f)
 	assert.Equal(t, []string{strings.TrimSpace(command)}, tasks)
 	assert.Contains(t, playbook, "cmd: !unsafe")
-}
-
-// A module that was written for 0.3.0 marks a step as a task with a state command.
-func TestPlaybookRunsStepsWithAStateCommand(t *testing.T) {
-	remedy := checks.Remedy{{Run: "touch /etc/x", Here: true, Repeatable: true, State: "ls /etc/x"}}
-	playbook, _ := renderPlaybook(t, failureOn("a", "hosts.self", remedy))
-	assert.Regexp(t, `(?s)ansible.builtin.shell:.*bash -c 'ls /etc/x'.*bash -ec 'touch /etc/x'`, playbook)
 }
 
 func TestPlaybookRepeatsTheLoginOfTheRun(t *testing.T) {
@@ -173,7 +167,7 @@ func TestPlaybookRepeatsTheLoginOfTheRun(t *testing.T) {
 func TestReportsPointToThePlaybookIfItHasTasks(t *testing.T) {
 	countHints := func(inventories []string, findings ...checks.Finding) []int {
 		report := New(RunInfo{Inventories: inventories}, carbonioNodes("a", "b"),
-			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{})
+			handmade.WithIncidents(runner.Judgement{Findings: findings, Modules: catalogue().Modules()}), Options{})
 		onScreen := func(w io.Writer, r Report) error { return WriteTerminal(w, r, terminal.Terminal{Width: maxPageWidth}) }
 
 		var counts []int

@@ -30,8 +30,7 @@ type Report struct {
 	Summary  Summary         `json:"summary"`
 	// Services say whether mail and webmail work. There are none before the installation.
 	Services []serviceResult `json:"services,omitempty"`
-	// Entries are the incidents, in the order in which to fix them. A program that assembles or changes Findings need
-	// not set them: the formats notice if they do not match, and have the findings grouped again.
+	// Entries are the incidents, in the order in which to fix them. They refer to Findings by index.
 	Entries  []incident.Incident `json:"entries,omitzero"`
 	Findings []Result            `json:"findings"`
 
@@ -83,9 +82,6 @@ type RunInfo struct {
 	Kind runkind.Kind `json:"kind,omitempty"`
 	// HasOnlyNames is set if Inventories holds a list of host names, which states no roles.
 	HasOnlyNames bool `json:"-"`
-	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.
-	// The command line gives its reason in Notes instead.
-	UnusedConfig string `json:"-"`
 	// NodeSource names where the list of nodes comes from. It is empty unless that source was read completely.
 	NodeSource string `json:"-"`
 	// Targets is set for a remote run.
@@ -184,10 +180,8 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	markPromisesOfFailedClusters(report.Findings, judgement.Clusters)
 	report.Services = newServiceResults(judgement.Services, report.Findings)
 
-	if judgement.Incidents.IsBoundTo(judgement.Findings) {
-		report.setIncidents(judgement.Incidents)
-	}
-	report.setIncidents(report.incidents())
+	report.Entries = sanitizeIncidents(judgement.Incidents.Open)
+	report.acceptedOutages = sanitizeIncidents(judgement.Incidents.AcceptedOutages)
 	report.Summary.Causes = countEntries(report.Entries).problems
 	for i, status := range judgement.Services {
 		report.Services[i].takeCauseFromIncident(status.Finding, report.Entries)

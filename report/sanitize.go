@@ -146,10 +146,9 @@ func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 	steps = slices.Clone(steps)
 	for i := range steps {
 		step := &steps[i]
-		if terminal.SanitizeText(step.Run) != step.Run || terminal.SanitizeText(step.State) != step.State {
+		if terminal.SanitizeText(step.Run) != step.Run {
 			step.Repeatable = false
 			step.ReadOnly = false
-			step.State = ""
 			step.Automation = nil
 		}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -59,7 +60,7 @@ func (s scenario) report(opts Options) Report {
 		nodes[i] = platform.Node{Name: fqdn(name)}
 	}
 
-	return New(s.run, nodes, judgement, opts)
+	return New(s.run, nodes, handmade.WithIncidents(judgement), opts)
 }
 
 // catalogue returns the program's suite, from which the scenarios take the traits of modules and checks.

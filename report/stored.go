@@ -44,9 +44,15 @@ func Read(name string, content []byte) (Report, error) {
 		nodes[i].Name = terminal.SanitizeLine(node.Name)
 	}
 
-	report := Report{Run: sanitizeRunInfo(stored.Run), Platform: Platform{Nodes: nodes}, Findings: stored.Findings, cache: &overviewCache{}}
-	report.setIncidents(stored.incidents())
-	return report, nil
+	stored.restoreIncidents()
+	return Report{
+		Run:             sanitizeRunInfo(stored.Run),
+		Platform:        Platform{Nodes: nodes},
+		Entries:         stored.Entries,
+		Findings:        stored.Findings,
+		acceptedOutages: stored.acceptedOutages,
+		cache:           &overviewCache{},
+	}, nil
 }
 
 // A storedResult is a result as the JSON format has it.

@@ -22,6 +22,12 @@ func explainedUnitReport() Report {
 	return reportOfFindings(Options{}, slapd, port, explanationOfUnit(checks.Warn, "services.logs", "the owner", "slapd"))
 }
 
+// withEntries returns a hand-written report with the entries that it would get as a stored one.
+func withEntries(report Report) Report {
+	report.restoreIncidents()
+	return report
+}
+
 // readEdited returns the report as it is read back from JSON in which one text was replaced.
 func readEdited(t *testing.T, report Report, old, edited string) Report {
 	t.Helper()

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/runner"
 )
 
@@ -38,7 +39,7 @@ func TestLiveResultUsesTheTraitsOfItsModule(t *testing.T) {
 			Findings: []checks.Finding{finding},
 			Modules:  []*checks.Module{{Name: "custom", Local: isLocal}},
 		}
-		assert.Equal(t, isLocal, New(RunInfo{}, nil, judgement, Options{}).Findings[0].isAboutProbingNode())
+		assert.Equal(t, isLocal, New(RunInfo{}, nil, handmade.WithIncidents(judgement), Options{}).Findings[0].isAboutProbingNode())
 	}
 }
 

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -143,14 +142,6 @@ func TestFormatsDoNotAffectEachOther(t *testing.T) {
 	render(t, WriteHTML, report)
 	render(t, terminalWriter(terminal.Terminal{Width: maxPageWidth}), report)
 	assert.Equal(t, want, render(t, verbose, report))
-}
-
-func TestOverviewFollowsReplacedFindings(t *testing.T) {
-	report := faultsScenario().report(Options{})
-	require.NotEmpty(t, report.overview().sections)
-
-	report.Findings = slices.DeleteFunc(slices.Clone(report.Findings), Result.IsProblem)
-	assert.Empty(t, report.overview().sections)
 }
 
 // Releases up to 0.4.0 reported the same failure without calling it an outage.

@@ -99,14 +99,8 @@ func describeCounts(report Report) string {
 	return addLesserCounts(report, failures)
 }
 
-// explainCounts is like describeCounts, but for people; see [explainFailures]. A report that a program has assembled keeps the
-// plain counts, because it has no headlines, and programs that were written against earlier releases compare that line.
-func explainCounts(report Report) string {
-	if len(report.modules) == 0 {
-		return describeCounts(report)
-	}
-	return addLesserCounts(report, explainFailures(report))
-}
+// explainCounts is like describeCounts, but for people; see [explainFailures].
+func explainCounts(report Report) string { return addLesserCounts(report, explainFailures(report)) }
 
 // addLesserCounts returns the parts about the failures, followed by the counts of all other results.
 func addLesserCounts(report Report, parts []string) string {

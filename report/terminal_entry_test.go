@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/report/terminal"
 )
@@ -37,7 +37,7 @@ func TestALongFoundValueStaysInItsColumn(t *testing.T) {
 
 func TestAFoundLineOfAFileIsNotWrapped(t *testing.T) {
 	line := strings.Repeat("word ", 20) + "end"
-	remedy := checks.Fixf("Remove it.").Do(fix.CommentOutLine{Path: "/etc/table", Line: line})
+	remedy := checks.Fixf("Remove it.").Do(handmade.ReplaceLine{Path: "/etc/table", Old: line, New: "# " + line})
 	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").WithRemedy(remedy)
 
 	assert.Contains(t, renderEntries(t, newRun("svc1"), finding.Got("%s", line)), "found    "+line)

@@ -51,11 +51,6 @@ func (p *terminalPage) headerRowsOnScreen(report Report) []headerRow {
 }
 
 func (p *terminalPage) drawNotes() {
-	if path := p.run.UnusedConfig; path != "" {
-		p.drawNote("the settings in " + path + " were not used. To use them, pass the file with -c or set " +
-			"CARBONIO_CHECK_CONFIG")
-	}
-
 	notes := p.run.Notes
 	if skips := p.run.SkipNotes; len(skips) > 1 && !p.isVerbose {
 		notes = xslices.Filter(notes, func(note string) bool { return !slices.Contains(skips, note) })

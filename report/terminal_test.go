@@ -19,6 +19,9 @@ import (
 // verbatimRowPattern matches a command or the first line of a row of evidence, which are never wrapped.
 var verbatimRowPattern = regexp.MustCompile(`^ {13,17}\S|^ {4,8}expected `)
 
+// unbreakableWordPattern matches a word, in which a value in double quotes or backticks may have spaces.
+var unbreakableWordPattern = regexp.MustCompile("(?:\"[^\"]*\"|`[^`]*`|[^ ])+")
+
 // checkTTY returns the terminal report after verifying each line. Only commands, expected values and single words may be wider
 // than the terminal, and without colours there must be no escape sequences.
 func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
@@ -37,7 +40,7 @@ func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 
 		continuesRow := isVerbatim && strings.HasPrefix(line, strings.Repeat(" ", entryIndent+labelWidth))
 		isVerbatim = continuesRow || verbatimRowPattern.MatchString(line)
-		if !isVerbatim && ansi.StringWidth(line) > width && len(terminal.Words(line)) > 3 {
+		if !isVerbatim && ansi.StringWidth(line) > width && len(unbreakableWordPattern.FindAllString(line, -1)) > 3 {
 			t.Fatalf("%q is wider than %d", line, width)
 		}
 	}

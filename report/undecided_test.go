@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -41,7 +42,7 @@ func TestTheEndingHasTheCommandThatDecides(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			test.run.Vantages = []checks.Vantage{{Node: node}}
 			judgement := runner.Judgement{Verdict: runner.VerdictPassed, Findings: append(test.others, undecided)}
-			result := New(test.run, nil, judgement, Options{Invocation: invocation.Invocation{Command: test.command}})
+			result := New(test.run, nil, handmade.WithIncidents(judgement), Options{Invocation: invocation.Invocation{Command: test.command}})
 
 			var ending strings.Builder
 			require.NoError(t, WriteEnding(&ending, result, terminal.Terminal{Width: 100}, nil))

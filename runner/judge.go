@@ -26,8 +26,7 @@ type Judgement struct {
 	Services []availability.Status
 	// Modules are the modules that were judged. A report needs their traits, such as [checks.Module.Local].
 	Modules []*checks.Module
-	// Incidents become the entries of the report. Their content is not promised. A program that assembles or changes
-	// Findings need not set them, because the report then has the findings grouped again.
+	// Incidents become the entries of the report. They refer to Findings by index.
 	Incidents incident.Set
 	// Summaries holds the lines of facts by subject; see [checks.Module.Summarize].
 	Summaries map[string]string

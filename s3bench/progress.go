@@ -19,7 +19,6 @@ type ProgressUpdate struct {
 	Threads     int
 	Rate        float64
 	Unit        string // Unit is the unit of Rate, either "MB/s" or "requests/s".
-	Written     int64  // Written is the number of bytes that the run has written so far.
 
 	// IsStepDone is set in the last update of a step. Rate is then the step's result, or 0 if it has none.
 	IsStepDone bool
@@ -46,7 +45,6 @@ func (r *benchmarkRun) newProgressUpdate(headline StepResult) ProgressUpdate {
 		What:    headline.name(),
 		Threads: headline.Threads,
 		Unit:    headline.Unit,
-		Written: r.writeBudget.spent(),
 		label:   headline.labelWithThreads(),
 	}
 }

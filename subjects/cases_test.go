@@ -3,7 +3,6 @@ package subjects_test
 import (
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -219,17 +218,4 @@ func hasAllProbes(testCase checkstest.Case, check *checks.Check, vantage string)
 			return observation.Vantage == vantage && observation.Kind == probe.Name()
 		})
 	})
-}
-
-// RunCases compares only some fields. It remains for the modules of other projects.
-func TestOurCasesAreComparedInFull(t *testing.T) {
-	files, err := filepath.Glob("../checks/*/*_test.go")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-
-	for _, file := range files {
-		content, err := os.ReadFile(file)
-		require.NoError(t, err)
-		assert.False(t, strings.Contains(string(content), "checkstest.RunCases("), "%s: use RunCasesInFull", file)
-	}
 }

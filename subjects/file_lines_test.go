@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/fixtures/screen"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
@@ -81,7 +82,7 @@ func reportWithRemedy(check *checks.Check, remedy checks.Remedy) report.Report {
 	const node = "mail.example.com"
 	failure := checks.Finding{Check: check, Vantage: node, Status: checks.Fail, Message: checks.Textf("it is wrong"), Remedy: remedy}
 	run := report.RunInfo{Vantages: []checks.Vantage{{Node: node, Phase: checks.Preinstall}}}
-	return report.New(run, []platform.Node{{Name: node}}, runner.Judgement{Findings: []checks.Finding{failure}}, report.Options{})
+	return report.New(run, []platform.Node{{Name: node}}, handmade.WithIncidents(runner.Judgement{Findings: []checks.Finding{failure}}), report.Options{})
 }
 
 // isWrapped reports whether the page has the words of the line more often than its single rows do.

@@ -99,8 +99,8 @@ const programsDir = "internal/model/programs"
 
 // A second list of units or control scripts would come to disagree with the table.
 func TestOnlyTheTableSpellsOutPrograms(t *testing.T) {
-	// The exceptions have exports that are promised, or packages that are named like their units.
-	exceptions := []string{programsDir, "fixtures", "platform", "checks/units.go", "checks/carbonio/carbonio.go", "checks/services/judge_singletons.go"}
+	// Apart from the table and the tests, the exceptions have packages that are named like their units.
+	exceptions := []string{programsDir, "fixtures", "platform", "checks/services/judge_singletons.go"}
 
 	expressions := []string{`\bzm[a-z]+ctl\b`, `mysql\.server`, `/configrewrite`, `/postfix reload`, `-s reload`, `^carbonio\.service$`}
 	for _, program := range programs.All {

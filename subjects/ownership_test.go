@@ -216,7 +216,10 @@ func TestSlowActionsDeclareTheFilesThatTheyWrite(t *testing.T) {
 			for _, match := range fileEditPattern.FindAllStringSubmatch(step.Run, -1) {
 				assert.Contains(t, step.Writes(), match[1], where)
 				if strings.Contains(match[0], "sed ") {
-					assert.True(t, managed.IsExamined(match[1]), "nothing tells whether the file is managed: %s", where)
+					host := checks.Host{Files: checkstest.FakeFiles(map[string]string{match[1][1:]: "# Ansible managed\n"})}
+					files, err := managed.Observe(t.Context(), host)
+					require.NoError(t, err)
+					assert.Contains(t, files, match[1], "nothing tells whether the file is managed: %s", where)
 				}
 			}
 

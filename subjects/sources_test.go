@@ -3,7 +3,6 @@ package subjects_test
 import (
 	"go/ast"
 	"go/types"
-	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -62,10 +61,6 @@ func TestFrontPagesAreUsedOnlyToCiteAPage(t *testing.T) {
 	require.NotEmpty(t, isFrontPage)
 
 	for name, file := range files {
-		if path.Base(name) == "deprecated.go" {
-			continue
-		}
-
 		ast.Inspect(file, func(node ast.Node) bool {
 			switch node := node.(type) {
 			case *ast.CallExpr:

@@ -32,6 +32,7 @@ var allowedImports = map[string][]string{
 	"fixtures":            append([]string{"machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/alone":      append([]string{"report", "runner", "internal/diagnosis/judged"}, forSubjects...),
 	"fixtures/demo":       append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
+	"fixtures/handmade":   append([]string{"runner", "internal/diagnosis"}, forSubjects...),
 	"fixtures/manual":     {"checks/checkstest", "fixtures/checkout", "report"},
 	"fixtures/summaries":  append([]string{"report", "runner", "internal/diagnosis", "fixtures/screen"}, forSubjects...),
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
@@ -178,7 +179,7 @@ func TestSources(t *testing.T) {
 	isUsed := map[string]bool{}
 	for name, file := range files {
 		ast.Inspect(file, func(node ast.Node) bool {
-			if ident, ok := node.(*ast.Ident); ok && name != sourcesFile && path.Base(name) != "deprecated.go" {
+			if ident, ok := node.(*ast.Ident); ok && name != sourcesFile {
 				isUsed[ident.Name] = true
 			}
 			return true

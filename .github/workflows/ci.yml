@@ -22,7 +22,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The Go API is compared with that of earlier releases.
           persist-credentials: false
 
       - name: Prepare the container

@@ -34,9 +34,9 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 		var callers sync.WaitGroup
 		for _, question := range []string{"a", "a", "b", "a"} {
 			callers.Go(func() {
-				output, err := Run(t.Context(), host, "core", question)
+				answer, err := Query(t.Context(), host, "core", question)
 				assert.NoError(t, err)
-				assert.Equal(t, question, output)
+				assert.Equal(t, question, answer.Output)
 			})
 		}
 		callers.Wait()
@@ -67,9 +67,9 @@ func TestTimeoutIsNotCached(t *testing.T) {
 		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 
-		_, err := Run(impatient, host, "a")
+		_, err := Query(impatient, host, "a")
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		_, err = Run(t.Context(), host, "a")
+		_, err = Query(t.Context(), host, "a")
 		require.NoError(t, err)
 	})
 }

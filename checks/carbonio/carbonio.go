@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -41,9 +42,6 @@ func (appserverDownError) Error() string {
 
 // ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
 func (appserverDownError) ProbeErrorCode() checks.ErrorCode { return codeAppserverDown }
-
-// AppserverUnit is the service that executes the commands of Carbonio Advanced.
-const AppserverUnit = "carbonio-appserver"
 
 const (
 	commandName = "carbonio"
@@ -93,15 +91,6 @@ func Query(ctx context.Context, host checks.Host, args ...string) (Answer, error
 	return Answer{Output: output, Exit: exit, args: args, host: host}, nil
 }
 
-// Run is like [Query], but returns only the output. An exit status other than 0 is returned as a *[checks.ExitError].
-func Run(ctx context.Context, host checks.Host, args ...string) (string, error) {
-	answer, err := Query(ctx, host, args...)
-	if answer.Exit != nil {
-		return answer.Output, answer.Exit
-	}
-	return answer.Output, err
-}
-
 // QueryJSON runs "carbonio --json ARGS" and decodes its response; see [Answer.Decode].
 func QueryJSON(ctx context.Context, host checks.Host, into any, args ...string) (Answer, error) {
 	answer, err := Query(ctx, host, append([]string{"--json"}, args...)...)
@@ -143,7 +132,7 @@ func (a Answer) RequireSuccess() error {
 func AddCommandCauses(findings []checks.Finding) []checks.Finding {
 	for i, finding := range findings {
 		if finding.Status == checks.Unknown && finding.ErrorCode == codeAppserverDown {
-			findings[i] = finding.CausedBy(checks.AdvancedRef(finding.Vantage), checks.UnitRef(AppserverUnit, finding.Vantage))
+			findings[i] = finding.CausedBy(checks.AdvancedRef(finding.Vantage), programs.Mailbox.Ref(finding.Vantage))
 		}
 	}
 	return findings

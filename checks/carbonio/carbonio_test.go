@@ -27,9 +27,11 @@ var communityHost = checks.Host{
 }
 
 func TestCommunityEdition(t *testing.T) {
-	_, err := Run(t.Context(), communityHost, "prov", "-l", "gs", "mbox1.example.com")
-	require.ErrorContains(t, err, "exited with status 1", "prov exists in every edition")
-	_, err = Run(t.Context(), communityHost, "core", "getAllOperations")
+	answer, err := Query(t.Context(), communityHost, "prov", "-l", "gs", "mbox1.example.com")
+	require.NoError(t, err, "prov exists in every edition")
+	require.ErrorContains(t, answer.Exit, "exited with status 1")
+
+	_, err = Query(t.Context(), communityHost, "core", "getAllOperations")
 	require.ErrorIs(t, err, checks.ErrNotInEdition)
 	require.Equal(t, checks.CodeNotInEdition, checks.ClassifyError(err).Code)
 }
@@ -198,9 +200,4 @@ func TestBrokenLocalConfigIsNotQuoted(t *testing.T) {
 		require.Error(t, err)
 		require.Regexp(t, `: XML syntax error on line \d+$`, err.Error())
 	}
-}
-
-func FuzzParseServer(f *testing.F) {
-	f.Add(carbonio.Output("prov/mesh-server"))
-	f.Fuzz(func(_ *testing.T, text string) { _, _ = parseEnabledServices(text) })
 }

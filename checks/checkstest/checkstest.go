@@ -32,23 +32,10 @@ var (
 	recordFlag = flag.String("record", "", "before the tests run, create a test case from the observations in `FILE`, named after the file")
 )
 
-// RunCases runs a subtest for each recorded case in testdata, and for each of its variants. Besides comparing the
-// findings with the expected ones, it checks that they are well-formed, that they do not depend on the order of the
-// observations, and that no observed text can inject a command into a remedy.
-//
-// It compares only the fields of [RenderFindings], so that the cases of another project's module stay valid.
-func RunCases(t *testing.T, module *checks.Module) {
-	t.Helper()
-	runCases(t, module, stableFormat)
-}
-
-// RunCasesInFull is like [RunCases], but compares every field that a judge can set, as [RenderInFull] prints them.
+// RunCasesInFull runs a subtest for each recorded case in testdata, and for each of its variants. It compares every field
+// that a judge can set with the expected findings. It also checks that the findings are well-formed, that they do not
+// depend on the order of the observations, and that no observed text can inject a command into a remedy.
 func RunCasesInFull(t *testing.T, module *checks.Module) {
-	t.Helper()
-	runCases(t, module, fullFormat)
-}
-
-func runCases(t *testing.T, module *checks.Module, format caseFormat) {
 	t.Helper()
 	suite, err := checks.Assemble(module)
 	require.NoError(t, err)
@@ -63,9 +50,9 @@ func runCases(t *testing.T, module *checks.Module, format caseFormat) {
 		t.Run(testCase.Name, func(t *testing.T) {
 			findings, clusters := judgeCase(t, module, suite, testCase)
 			requireHarmlessUnderAnyFileName(t, module, suite, testCase, findings)
-			testCase.CompareWithWant(t, renderParagraphs(findings, format.finding))
-			testCase.compareClusters(t, renderParagraphs(clusters, format.cluster))
-			runVariants(t, module, suite, testCase, format, format.renderForVariants(findings, clusters))
+			testCase.CompareWithWant(t, RenderInFull(findings))
+			testCase.compareClusters(t, renderParagraphs(clusters, renderClusterInFull))
+			runVariants(t, module, suite, testCase, renderOutcome(findings, clusters))
 		})
 	}
 }

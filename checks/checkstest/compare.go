@@ -10,7 +10,7 @@ import (
 )
 
 // Golden fails the test if got differs from the content of a file. With -update it writes the file instead.
-func Golden(t TestingT, file, got string) {
+func Golden(t testing.TB, file, got string) {
 	t.Helper()
 	if *updateFlag {
 		require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
@@ -59,10 +59,9 @@ func multisetDifference(a, b []string) []string {
 }
 
 // requireSameText fails the test with a line diff if got differs from want, which was read from file.
-func requireSameText(t TestingT, file, want, got string) {
+func requireSameText(t testing.TB, file, want, got string) {
 	t.Helper()
 	if want != got {
-		t.Errorf("%s", diff.Diff(file, []byte(want), "now", []byte(got)))
-		t.FailNow()
+		t.Fatalf("%s", diff.Diff(file, []byte(want), "now", []byte(got)))
 	}
 }

@@ -10,20 +10,7 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// A caseFormat renders a judge's results for the recorded cases, each as a paragraph.
-type caseFormat struct {
-	finding, findingOfVariant func(checks.Finding) string
-	cluster                   func(checks.Cluster) string
-}
-
-// stableFormat must not change, because other projects have recorded their cases in it.
-var stableFormat = caseFormat{finding: renderFinding, findingOfVariant: renderWithGroupsAndMetrics, cluster: renderCluster}
-
-func (f caseFormat) renderForVariants(findings []checks.Finding, clusters []checks.Cluster) []string {
-	return append(xslices.Map(findings, f.findingOfVariant), xslices.Map(clusters, f.cluster)...)
-}
-
-// RenderFindings returns the main fields of the findings as text, with a paragraph for each. Its format never changes.
+// RenderFindings returns the main fields of the findings as text, with a paragraph for each.
 func RenderFindings(findings []checks.Finding) string {
 	return renderParagraphs(findings, renderFinding)
 }

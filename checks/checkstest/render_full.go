@@ -22,10 +22,12 @@ import (
 	"carbonio-check/platform"
 )
 
-var fullFormat = caseFormat{finding: renderFindingInFull, findingOfVariant: renderFindingInFull, cluster: renderClusterInFull}
+// renderOutcome returns a paragraph for each of a judge's findings and clusters.
+func renderOutcome(findings []checks.Finding, clusters []checks.Cluster) []string {
+	return append(xslices.Map(findings, renderFindingInFull), xslices.Map(clusters, renderClusterInFull)...)
+}
 
-// RenderInFull returns the findings as text for golden files, with every field that a judge can set. The text grows
-// when a release adds a field.
+// RenderInFull returns the findings as text for golden files, with every field that a judge can set.
 func RenderInFull(findings []checks.Finding) string {
 	return renderParagraphs(findings, renderFindingInFull)
 }
@@ -163,7 +165,6 @@ func (p *paragraph) addStep(label string, step checks.Step) {
 		textIf(step.Restarts != "", "restarts a member of "+step.Restarts),
 		textIf(step.IdentifiesMachine, "identifies the machine"),
 		textIf(len(step.Writes()) > 0, "writes "+strings.Join(step.Writes(), " ")),
-		step.State,
 	)
 
 	automation := step.Automation

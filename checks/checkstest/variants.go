@@ -51,14 +51,14 @@ func (c Case) Variants(t *testing.T, module *checks.Module) []Case {
 
 // runVariants runs a subtest for each variant of the base case. baseOutcome holds the rendered findings of the base
 // case, with which those of each variant are compared.
-func runVariants(t *testing.T, module *checks.Module, suite checks.Suite, base Case, format caseFormat, baseOutcome []string) {
+func runVariants(t *testing.T, module *checks.Module, suite checks.Suite, base Case, baseOutcome []string) {
 	t.Helper()
 	archive := base.readVariantsArchive(t)
 	for i, section := range archive.Files {
 		t.Run(section.Name, func(t *testing.T) {
 			edits, want := splitVariantEditsAndWant(section)
 			variant := base.deriveVariant(t, module, section.Name, edits)
-			got := diffRenderedFindings(baseOutcome, format.renderForVariants(judgeCase(t, module, suite, variant)))
+			got := diffRenderedFindings(baseOutcome, renderOutcome(judgeCase(t, module, suite, variant)))
 
 			if *updateFlag {
 				archive.Files[i].Data = []byte(edits + "\n\n" + got + "\n\n")

@@ -18,41 +18,25 @@ type tristates = []cluster.Tristate
 func TestPoll(t *testing.T) {
 	const unknown, no, yes = cluster.Unknown, cluster.No, cluster.Yes
 	tests := []struct {
-		votes                           tristates
-		every, none, one, two, majority cluster.Tristate
+		votes          tristates
+		none, one, two cluster.Tristate
 	}{
-		{votes: tristates{}, every: unknown, none: yes, one: no, two: no, majority: no},
-		{votes: tristates{yes, yes, yes}, every: yes, none: no, one: no, two: yes, majority: yes},
-		{votes: tristates{yes, yes, unknown}, every: unknown, none: no, one: no, two: yes, majority: yes},
-		{
-			votes:    tristates{yes, unknown, unknown},
-			every:    unknown,
-			none:     no,
-			one:      unknown,
-			two:      unknown,
-			majority: unknown,
-		},
-		{votes: tristates{yes, no, unknown}, every: no, none: no, one: unknown, two: unknown, majority: unknown},
-		{votes: tristates{yes, no, no}, every: no, none: no, one: yes, two: no, majority: no},
-		{votes: tristates{no, no, no}, every: no, none: yes, one: no, two: no, majority: no},
-		{votes: tristates{no, no, unknown}, every: no, none: unknown, one: unknown, two: no, majority: no},
-		{
-			votes:    tristates{unknown, unknown, unknown},
-			every:    unknown,
-			none:     unknown,
-			one:      unknown,
-			two:      unknown,
-			majority: unknown,
-		},
+		{votes: tristates{}, none: yes, one: no, two: no},
+		{votes: tristates{yes, yes, yes}, none: no, one: no, two: yes},
+		{votes: tristates{yes, yes, unknown}, none: no, one: no, two: yes},
+		{votes: tristates{yes, unknown, unknown}, none: no, one: unknown, two: unknown},
+		{votes: tristates{yes, no, unknown}, none: no, one: unknown, two: unknown},
+		{votes: tristates{yes, no, no}, none: no, one: yes, two: no},
+		{votes: tristates{no, no, no}, none: yes, one: no, two: no},
+		{votes: tristates{no, no, unknown}, none: unknown, one: unknown, two: no},
+		{votes: tristates{unknown, unknown, unknown}, none: unknown, one: unknown, two: unknown},
 	}
 
 	for _, test := range tests {
 		poll := cluster.Poll(test.votes, func(a cluster.Tristate) cluster.Tristate { return a })
-		assert.Equal(t, test.every, poll.Every(), "every of %v", test.votes)
 		assert.Equal(t, test.none, poll.None(), "none of %v", test.votes)
 		assert.Equal(t, test.one, poll.ExactlyOne(), "exactly one of %v", test.votes)
 		assert.Equal(t, test.two, poll.AtLeast(2), "two of %v", test.votes)
-		assert.Equal(t, test.majority, poll.Majority(3), "a majority of %v", test.votes)
 	}
 
 	assert.Equal(t, yes, cluster.FromBool(true))

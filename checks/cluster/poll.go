@@ -37,17 +37,6 @@ func Poll[M any](members []M, holds func(M) Tristate) PollResult[M] {
 	return result
 }
 
-// Every returns whether the statement holds for all members. It returns Unknown if there are no members.
-func (r PollResult[M]) Every() Tristate {
-	switch {
-	case len(r.No) > 0:
-		return No
-	case len(r.Unseen) > 0 || len(r.Yes) == 0:
-		return Unknown
-	}
-	return Yes
-}
-
 // AtLeast returns whether the statement holds for n or more members. It returns No only if the count would stay below n
 // even if the statement held for every unobserved member.
 func (r PollResult[M]) AtLeast(n int) Tristate {
@@ -82,6 +71,3 @@ func (r PollResult[M]) ExactlyOne() Tristate {
 	}
 	return Unknown
 }
-
-// Majority returns whether the statement holds for more than half of the given number of voters.
-func (r PollResult[M]) Majority(voters int) Tristate { return r.AtLeast(voters/2 + 1) }

@@ -160,7 +160,7 @@ func TestContentsDoesNotBlameAServerForALoginThatRanOutOfTime(t *testing.T) {
 
 	tests := map[string]struct {
 		masters []masterContents
-		contact peer.State // The result of directory.reachable for b, which may not have been selected.
+		contact peer.ContactState // The result of directory.reachable for b, which may not have been selected.
 		status  checks.Status
 		text    string
 	}{

@@ -183,19 +183,5 @@ func isInstalled(host checks.Host, path string) bool {
 	return exists || err != nil
 }
 
-// OrUsualFor returns s if the firewall was observed. Otherwise it returns a State that names the usual program of the
-// operating system.
-//
-// Deprecated: Pass the State unchanged. A fix should not name a program that the node may lack.
-func (s State) OrUsualFor(system checks.OS) State {
-	switch {
-	case s.Program != "":
-		return s
-	case system.Family() == "rhel":
-		return State{Program: Firewalld}
-	}
-	return State{Program: UFW}
-}
-
 // HasRules reports whether the rules that are in force are known.
 func (s State) HasRules() bool { return len(s.Zones) > 0 }

@@ -50,7 +50,7 @@ func (e *loopbackListeners) ListenPacket(address string) (net.PacketConn, error)
 // On an installed node, a listener would hide a stopped service and keep it from starting.
 func TestListenerLeavesAnInstalledNodeAlone(t *testing.T) {
 	scope := threeNodes()
-	scope.Settings = checks.Settings{Listen: "/listening"}
+	ListenFile.Set(&scope.Inputs, "/listening")
 
 	for phase, listens := range map[checks.Phase]bool{checks.Preinstall: true, checks.Health: false} {
 		scope.Vantages[0].Phase = phase

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/x/xslices"
 )
 
 // rhelHost returns a host on which rpm answers by a keyword in its format, and no other program exists.
@@ -77,7 +78,7 @@ func TestHeldByDNF(t *testing.T) {
 		held, err := ManagerOf(host).Held(t.Context())
 
 		require.NoError(t, err, name)
-		assert.Equal(t, test.want, JoinNames(held), name)
+		assert.Equal(t, test.want, strings.Join(xslices.Map(held, packageName), ", "), name)
 	}
 }
 

@@ -54,11 +54,6 @@ func (p Package) IsOnlyInJournal() bool { return p.State == stateUnrecorded }
 
 func packageName(p Package) string { return p.Name }
 
-// JoinNames returns the names of the packages, separated by commas: "nginx, perl".
-func JoinNames(packages []Package) string {
-	return strings.Join(xslices.Map(packages, packageName), ", ")
-}
-
 // FormatStates returns a line such as "nginx: half-configured" for each package.
 func FormatStates(packages []Package) string {
 	lines := xslices.Map(packages, func(p Package) string { return p.Name + ": " + p.State })

@@ -125,7 +125,7 @@ func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
 
 func TestModulesRunInTheMailbox(t *testing.T) {
 	for _, name := range []string{"advanced", "auth", "address-book", "license", "authz"} {
-		assert.Equal(t, "carbonio-appserver", checks.UnitOfMeshService("carbonio-"+name))
+		assert.Equal(t, "carbonio-appserver", programs.ByConsulService("carbonio-"+name).Unit)
 	}
 }
 

@@ -71,10 +71,10 @@ func withHealthHeadline(finding checks.Finding, result healthResult) checks.Find
 	return name.Mark(finding, "fails its health check", "is healthy again")
 }
 
-var portProblems = map[peer.State]string{peer.Refused: "is not listening", peer.AcceptsButSilent: "does not respond"}
+var portProblems = map[peer.ContactState]string{peer.Refused: "is not listening", peer.AcceptsButSilent: "does not respond"}
 
 // withPortHeadline returns the failure of a port with a headline that names the unit that owns it, if that is known.
-func withPortHeadline(finding checks.Finding, unit string, port int, state peer.State) checks.Finding {
+func withPortHeadline(finding checks.Finding, unit string, port int, state peer.ContactState) checks.Finding {
 	problem := cmp.Or(portProblems[state], "fails")
 	return headline.Unit(unit).Mark(finding, fmt.Sprintf("%s on port %d", problem, port), fmt.Sprintf("responds on port %d again", port))
 }

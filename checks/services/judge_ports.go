@@ -179,7 +179,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			CausedBy(fault.NoCertificate.Of(unit, result.Vantage).Ref())
 	}
 
-	if slices.Contains([]peer.State{peer.WrongProtocol, peer.AcceptsButSilent, peer.HungUp}, contact.State) {
+	if slices.Contains([]peer.ContactState{peer.WrongProtocol, peer.AcceptsButSilent, peer.HungUp}, contact.State) {
 		finding.Marks.Add(mark.TakesConnections)
 	}
 	if contact.State != peer.WrongProtocol {

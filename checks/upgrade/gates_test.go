@@ -117,7 +117,7 @@ func TestOnlyKeptStoresPass(t *testing.T) {
 	}
 }
 
-// A Go program may describe a release with DroppedStores alone.
+// The notes of a release may name the types that it drops, without those that it keeps.
 func TestDroppedStoresNeedNoKeptStores(t *testing.T) {
 	known := platform.Releases
 	t.Cleanup(func() { platform.Releases = known })

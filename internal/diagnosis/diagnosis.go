@@ -83,8 +83,6 @@ func Diagnose(run Run) Result {
 		moduleOf:    run.Suite.Module,
 	}
 	d.run(passes)
-
-	d.result.Incidents.BindTo(d.result.Findings)
 	return d.result
 }
 

@@ -12,8 +12,7 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// A Record is what remains of a diagnosis whose incidents are missing: a report of an earlier release, or findings that
-// a Go program has assembled or changed.
+// A Record is what remains of a diagnosis whose incidents are missing, as in a report of an earlier release.
 type Record struct {
 	// Findings are in their published form. Regroup modifies them.
 	Findings []checks.Finding

@@ -24,18 +24,6 @@ type fileChange struct {
 }
 
 var fileChanges = map[string]fileChange{
-	"replace": {
-		func(path string) checks.AutomatableAction {
-			return fix.ReplaceLine{Path: path, Old: "10.0.0.1 a.example a", New: "10.0.0.2 a.example 5%"}
-		},
-		"  10.0.0.1\ta.example  a # $5 {{ x }}\n10.0.0.1 a.example ab\n10.0.0.1 a-example a\n",
-		"10.0.0.2 a.example 5% # $5 {{ x }}\n10.0.0.1 a.example ab\n10.0.0.1 a-example a\n",
-	},
-	"comment out": {
-		func(path string) checks.AutomatableAction { return fix.CommentOutLine{Path: path, Line: "deb [a=b] x"} },
-		"deb [a=b] x\n\ndeb [a=b] x y\n",
-		"# deb [a=b] x\n\ndeb [a=b] x y\n",
-	},
 	"add": {
 		func(path string) checks.AutomatableAction {
 			return fix.AddLine{Path: path, Line: "/dev/b /opt ext4", Key: "/opt"}
@@ -186,7 +174,7 @@ func TestSlowTasksOfActions(t *testing.T) {
 	assert.Contains(t, output, "changed=0")
 
 	require.NoError(t, os.WriteFile(links["add"], []byte("/dev/other /opt xfs\n"), 0o644))
-	require.NoError(t, os.WriteFile(links["replace"], []byte(fileChanges["replace"].before), 0o644))
+	require.NoError(t, os.WriteFile(links["odd character"], []byte(fileChanges["odd character"].before), 0o644))
 	output, err = runPlaybook()
 	require.Error(t, err, output)
 	assert.Contains(t, output, "has changed since the check, so check again. Expected: the file has no other line for /opt")

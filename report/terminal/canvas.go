@@ -103,15 +103,6 @@ func (c *Canvas) WriteParagraph(firstIndent, hangingIndent int, spans ...Span) {
 	c.WriteNewline()
 }
 
-// Words returns the parts of the text between which a line may break. A value in double quotes or backticks is one word.
-func Words(text string) []string {
-	var words []string
-	for _, word := range splitWords(text, false) {
-		words = append(words, word)
-	}
-	return words
-}
-
 // firstWord returns the text up to its first space outside double quotes and backticks.
 func firstWord(text string) string {
 	for i := 0; i < len(text); i++ {

@@ -25,7 +25,11 @@ func TestParagraphBreaksBetweenWords(t *testing.T) {
 }
 
 func TestAQuotedValueIsOneWord(t *testing.T) {
-	require.Equal(t, []string{"set", `("a b"),`, "`c d`", "or", `5"`, "more"}, Words("set (\"a b\"), `c d` or 5\" more"))
+	var words []string
+	for _, word := range splitWords("set (\"a b\"), `c d` or 5\" more", false) {
+		words = append(words, word)
+	}
+	require.Equal(t, []string{"set", `("a b"),`, "`c d`", "or", `5"`, "more"}, words)
 }
 
 // WCAG 2 asks for a contrast of at least 3 to 1 for bold text and symbols.

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -20,10 +19,9 @@ type Error struct {
 	Op      string // Op names the operation that failed, such as "put" or "list".
 	Code    string // Code is the S3 error code, such as "AccessDenied". It is empty if the server sent none.
 	Message string
-	Status  int       // Status is the HTTP status code, or 0 if there was no response.
-	Server  time.Time // Server is the time on the server's clock, or zero if it is unknown.
-	Region  string    // Region is the bucket's actual region, if the server reported one with the error.
-	Alien   bool      // Alien is true if the response is not from an S3 server, for example a proxy's error page.
+	Status  int    // Status is the HTTP status code, or 0 if there was no response.
+	Region  string // Region is the bucket's actual region, if the server reported one with the error.
+	Alien   bool   // Alien is true if the response is not from an S3 server, for example a proxy's error page.
 	cause   error
 }
 
@@ -178,7 +176,7 @@ func (s *Store) wrapError(op string, trace *s3CallRecord, err error) error {
 		return alreadyWrapped
 	}
 
-	wrapped := &Error{Server: trace.serverTime}
+	wrapped := &Error{}
 	if trace.serverError != nil {
 		*wrapped = *trace.serverError
 	} else if response, ok := errors.AsType[minio.ErrorResponse](err); ok {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -98,7 +97,7 @@ func (n *Namespace) CompleteMultipart(
 		state.recordWrite(trace.versionID)
 		state.uploadIDs = removeID(state.uploadIDs, upload.ID)
 	})
-	return trace.objectInfo(object.Size, object.ETag, trace.versionID, time.Time{}), nil
+	return trace.objectInfo(object.Size, trace.versionID), nil
 }
 
 // AbortMultipart cancels a multipart upload and discards its parts.

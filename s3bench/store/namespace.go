@@ -250,7 +250,7 @@ func (n *Namespace) writeAndRecord(
 	}
 
 	n.updateKey(key, func(state *objectKeyContents) { state.recordWrite(uploaded.VersionID) })
-	return trace.objectInfo(size, uploaded.ETag, uploaded.VersionID, time.Time{}), nil
+	return trace.objectInfo(size, uploaded.VersionID), nil
 }
 
 // putOptions returns the options for every write, which put the run ID into the object's metadata.

@@ -34,14 +34,12 @@ func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, b
 	switch {
 	case isError:
 		t.serverError = parseErrorResponse(resp, body)
-		t.serverError.Server = t.serverTime
 	case root.Local == "ListAllMyBucketsResult":
 		// Such a server would take the first part of each key for the name of a bucket, and may create that bucket.
 		t.serverError = &Error{
 			Message: s3host.ErrIgnored.Error(),
 			Status:  resp.StatusCode,
 			Alien:   true,
-			Server:  t.serverTime,
 			cause:   s3host.ErrIgnored,
 		}
 	case expectsXML && !isS3Root(root) && !hasXMLField(body, field):
@@ -49,7 +47,6 @@ func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, b
 			Message: "expected an S3 response, but received " + describeNonS3Body(body),
 			Status:  resp.StatusCode,
 			Alien:   true,
-			Server:  t.serverTime,
 		}
 	}
 

@@ -50,9 +50,7 @@ type Store struct {
 // ObjectInfo is the server's description of one object, with the timing of the response.
 type ObjectInfo struct {
 	Size      int64
-	ETag      string
 	VersionID string
-	Modified  time.Time
 	Server    time.Time // Server is the server's clock from the Date header, or zero if there was no such header.
 	Answered  time.Time // Answered is the local time at which the response headers arrived.
 }
@@ -243,7 +241,7 @@ func (s *Store) getObject(
 		return nil, ObjectInfo{}, s.wrapError("get", trace, err)
 	}
 
-	info := trace.objectInfo(object.Size, object.ETag, object.VersionID, object.LastModified)
+	info := trace.objectInfo(object.Size, object.VersionID)
 	return &objectBody{ReadCloser: body, store: s, trace: trace}, info, nil
 }
 
@@ -270,5 +268,5 @@ func (s *Store) Head(ctx context.Context, key string) (ObjectInfo, error) {
 	if err != nil {
 		return ObjectInfo{}, s.wrapError("head", trace, err)
 	}
-	return trace.objectInfo(object.Size, object.ETag, object.VersionID, object.LastModified), nil
+	return trace.objectInfo(object.Size, object.VersionID), nil
 }

@@ -77,12 +77,10 @@ func (t *s3CallRecord) recordHeaders(resp *http.Response) {
 }
 
 // objectInfo returns the given object attributes together with the timing of the traced response.
-func (t *s3CallRecord) objectInfo(size int64, etag, versionID string, modified time.Time) ObjectInfo {
+func (t *s3CallRecord) objectInfo(size int64, versionID string) ObjectInfo {
 	return ObjectInfo{
 		Size:      size,
-		ETag:      etag,
 		VersionID: versionID,
-		Modified:  modified,
 		Server:    t.serverTime,
 		Answered:  t.respondedAt,
 	}

@@ -3,12 +3,14 @@ package notify
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -36,10 +38,12 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 	unit := newChange(report.ChangeNew, checks.Fail, "services.units")
 	log := newChange(report.ChangeNew, checks.Warn, "services.logs")
 
+	findings := []report.Result{log.Result, unit.Result, disk.Result}
 	member := func(change report.Change) string {
-		return fmt.Sprintf(`{"check": %q, "target": %q, "status": %q}`, change.Check, change.Target, change.Status)
+		index := slices.IndexFunc(findings, func(result report.Result) bool { return result.Check == change.Check })
+		return fmt.Sprintf(`{"finding": %d, "check": %q, "target": %q, "status": %q}`, index, change.Check, change.Target, change.Status)
 	}
-	explainedUnit := `{"entries": [{"head": ` + member(log) + `, "members": [` + member(unit) + `]}]}`
+	explainedUnit := `{"entries": [{"number": 1, "status": "fail", "head": ` + member(log) + `, "members": [` + member(unit) + `]}]}`
 
 	for want, test := range map[string]struct {
 		reportJSON string
@@ -55,7 +59,7 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 		"webmail BROKEN; new problem in services.units, storage.space": {
 			`{"services": [{"name": "incoming-mail", "state": "degraded"},
 				{"name": "webmail", "state": "broken", "caused_by": {"check": "services.units"}}],
-			"entries": [{"head": ` + member(unit) + `}, {"head": ` + member(disk) + `}]}`,
+			"entries": [{"number": 1, "status": "fail", "head": ` + member(unit) + `}, {"number": 2, "status": "fail", "head": ` + member(disk) + `}]}`,
 			[]report.Change{disk, unit},
 		},
 		"new problem in services.logs":  {explainedUnit, []report.Change{unit, log}},
@@ -66,6 +70,9 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 	} {
 		result := report.Report{Run: report.RunInfo{Vantages: []checks.Vantage{{Node: "mail.example.com"}}}}
 		require.NoError(t, json.Unmarshal([]byte(test.reportJSON), &result))
+		if len(result.Entries) > 0 {
+			result.Findings = findings
+		}
 
 		message, _ := Classic.Compose(Update{Suite: suite, Report: result, Changes: test.changes, Note: foreignText})
 		assert.Equal(t, "carbonio-check on mail.example.com: "+want, message.subject)
@@ -89,7 +96,7 @@ func TestRepairNamesTheFormerHeadFirst(t *testing.T) {
 		unit := checks.Finding{Check: suite.Check("services.units"), Vantage: node, Status: status, Units: []string{"carbonio-nginx"}}
 		key := unit
 		key.Check, key.ExplainsUnits = suite.Check("certificate.key"), true
-		return report.New(run, nil, runner.Judgement{Findings: []checks.Finding{unit, key}}, report.Options{})
+		return report.New(run, nil, handmade.WithIncidents(runner.Judgement{Findings: []checks.Finding{unit, key}}), report.Options{})
 	}
 
 	repaired := reportWith(checks.Pass)

@@ -89,7 +89,7 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 	rules := p.opts.rules()
 	rules.IsGate = p.opts.FailOn == FailOnNew
 
-	current, changes := previous.AdvanceBy(result, rules)
+	current, changes := previous.Advance(result, rules)
 	current.Machine = p.opts.Invocation.Machine.Fingerprint
 	current.Vanished = p.vanished
 	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}

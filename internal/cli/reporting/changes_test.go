@@ -10,15 +10,23 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/report"
+	"carbonio-check/runner"
 )
+
+func findingOfSvc1(check string, status checks.Status) checks.Finding {
+	return checks.Finding{Check: &checks.Check{ID: check}, Target: "svc1", Vantage: "svc1", Status: status, Message: checks.Textf("as it is")}
+}
+
+func reportOfSvc1(findings ...checks.Finding) report.Report {
+	run := report.RunInfo{Started: time.Now(), Vantages: []checks.Vantage{{Node: "svc1"}}}
+	return report.New(run, nil, handmade.WithIncidents(runner.Judgement{Findings: findings}), report.Options{})
+}
 
 // An interrupted run shows its new problems but is not stored, so the next complete run reports them again.
 func TestChangesOfAnInterruptedRun(t *testing.T) {
-	newResult := func(check string, status checks.Status) report.Result {
-		return report.Result{Check: check, Target: "svc1", Vantage: "svc1", Status: status, Message: "as it is"}
-	}
 	opts := Options{Outputs: []string{"tty"}, ChangesOnly: true, StateDir: t.TempDir(), RemindAfter: time.Hour}
 
 	for _, run := range []struct {
@@ -34,10 +42,9 @@ func TestChangesOfAnInterruptedRun(t *testing.T) {
 		publisher, err := NewPublisher(app.Env{Stdout: &stdout, Stderr: io.Discard}, opts)
 		require.NoError(t, err)
 
-		require.NoError(t, publisher.write(report.Report{
-			Run:      report.RunInfo{Started: time.Now(), Interrupted: run.interrupted, Vantages: []checks.Vantage{{Node: "svc1"}}},
-			Findings: []report.Result{newResult("dns.mx", checks.Fail), newResult("clock.offset", run.clockStatus)},
-		}))
+		result := reportOfSvc1(findingOfSvc1("dns.mx", checks.Fail), findingOfSvc1("clock.offset", run.clockStatus))
+		result.Run.Interrupted = run.interrupted
+		require.NoError(t, publisher.write(result))
 		publisher.Close()
 
 		firstLine, _, _ := strings.Cut(stdout.String(), "\n")

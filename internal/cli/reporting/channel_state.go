@@ -96,7 +96,7 @@ type channelUpdate struct {
 func (n notifier) compareWithChannels(result report.Report) []*channelUpdate {
 	return xslices.Map(n.config.Channels, func(channel notify.Channel) *channelUpdate {
 		previous, err := n.readChannelState(channel, result)
-		current, changes := previous.AdvanceBy(result, n.rules())
+		current, changes := previous.Advance(result, n.rules())
 		return &channelUpdate{channel: channel, previous: previous, current: current, changes: changes, readErr: err}
 	})
 }

@@ -13,7 +13,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
 
@@ -24,10 +23,7 @@ func publishOneFailure(t *testing.T, stdout io.Writer, opts Options) {
 	require.NoError(t, err)
 	defer publisher.Close()
 
-	require.NoError(t, publisher.write(report.Report{
-		Run:      report.RunInfo{Started: time.Now(), Vantages: []checks.Vantage{{Node: "svc1"}}},
-		Findings: []report.Result{{Check: "dns.mx", Target: "svc1", Vantage: "svc1", Status: checks.Fail}},
-	}))
+	require.NoError(t, publisher.write(reportOfSvc1(findingOfSvc1("dns.mx", checks.Fail))))
 }
 
 func TestDiscardedChangeStaysNew(t *testing.T) {

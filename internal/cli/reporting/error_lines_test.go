@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -35,7 +36,7 @@ func publishFailedUnit(t *testing.T, opts Options) string {
 		ErrorLines: []string{loggedError},
 	}
 	result := report.New(report.RunInfo{Vantages: []checks.Vantage{{Node: "svc1"}}}, nil,
-		runner.Judgement{Findings: []checks.Finding{finding}}, opts.reportOptions())
+		handmade.WithIncidents(runner.Judgement{Findings: []checks.Finding{finding}}), opts.reportOptions())
 
 	var stdout strings.Builder
 	publisher, err := NewPublisher(app.Env{Stdout: &stdout, Stderr: io.Discard}, opts)

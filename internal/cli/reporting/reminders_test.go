@@ -83,7 +83,9 @@ func TestRemindersAreNoNews(t *testing.T) {
 func TestJUnitSkipHasTheReasonOfTheMailstore(t *testing.T) {
 	r := checkWithReminders(t, "HA", "")
 	ofOtherNode := report.Result{Check: "s3.bucket", Vantage: "core.example.com", Status: checks.Skip, Message: "this node has no Mailstore"}
-	r.Findings = slices.Insert(r.Findings, 0, ofOtherNode)
+	i := slices.IndexFunc(r.Findings, func(result report.Result) bool { return result.Check == "s3.bucket" })
+	r.Findings = append(r.Findings, r.Findings[i]) // The mailstore's skip comes last.
+	r.Findings[i] = ofOtherNode
 
 	var junit strings.Builder
 	require.NoError(t, report.WriteJUnit(&junit, r))

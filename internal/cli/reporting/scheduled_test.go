@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/checks"
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
@@ -146,7 +147,7 @@ func TestWhatHasGoneAtTheSecondLookIsOnlyRecorded(t *testing.T) {
 		runs, _, err := history.ReadRuns(s.opts.StateDir, history.NewestRuns)
 		require.NoError(t, err)
 		var page strings.Builder
-		require.NoError(t, history.WriteTerminal(&page, runs, terminal.Terminal{Width: 120}))
+		require.NoError(t, history.WriteTerminal(&page, runs, terminal.Terminal{Width: 120}, checks.Suite{}))
 		assert.Contains(t, page.String(), "CAUSED NO ALERT\n  2027-01-04 06:21  services.units: carbonio-postfix on mail.example.com is stopped\n")
 
 		assert.Equal(t, 1, s.daily(healthy.withDiskAt(92)).looks, "a warning needs no second look")

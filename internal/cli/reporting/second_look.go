@@ -143,7 +143,7 @@ func (n notifier) pendingUpdates(publisher *Publisher, outcome Outcome) []*chann
 	}
 
 	previous := publisher.lastRun(outcome.Report)
-	_, changes := previous.AdvanceBy(outcome.Report, n.opts.rules())
+	_, changes := previous.Advance(outcome.Report, n.opts.rules())
 	return []*channelUpdate{{previous: previous, changes: changes}}
 }
 

@@ -131,7 +131,7 @@ func nodeOfStep(step checks.Step, vantage string) string {
 // isChange reports whether a step may change its node. Only a command that is marked as repeatable, writes no file and
 // has no task is known to just look.
 func isChange(step checks.Step) bool {
-	return step.Automation != nil || step.State != "" || len(step.Writes()) > 0 || step.Run != "" && !step.Repeatable
+	return step.Automation != nil || len(step.Writes()) > 0 || step.Run != "" && !step.Repeatable
 }
 
 // withAdviceInstead returns the finding's remedy with one piece of advice for each node that has an objection. It

@@ -46,8 +46,8 @@ func New(scope checks.Scope, findings iter.Seq[*checks.Finding], clusters []chec
 // Input hands the model from the diagnosis to the modules. It includes the checks that were only consulted.
 var Input = checks.Input[Model]{Name: "impact"}
 
-// For returns the model for [checks.Module.Conclude], with the given clusters. If the scope has none, as when a program
-// calls a module itself, it is made from the findings.
+// For returns the model for [checks.Module.Conclude], with the given clusters. If the scope has none, as in the tests of
+// one module, it is made from the findings.
 func For(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) Model {
 	if model, isSet := Input.Value(scope); isSet {
 		return model.WithClusters(clusters)

@@ -1,4 +1,4 @@
-// Package mark defines what a judge can state about a finding beyond the promised fields of checks.Finding. A new fact
+// Package mark defines what a judge can state about a finding beyond the fields of checks.Finding. A new fact
 // that a pass of the diagnosis or another module needs belongs here, and never in an alias, a target or the evidence.
 package mark
 

@@ -7,25 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/platform"
 )
-
-func TestExportsAgreeWithTheTable(t *testing.T) {
-	assert.Equal(t, carbonio.AppserverUnit, Mailbox.Unit)
-
-	for _, port := range platform.Ports {
-		assert.Equal(t, checks.PortOwnerRefs("node", port), PortOwnerRefs("node", port), "port %d of %s", port.Number, port.Component)
-	}
-
-	services := []string{"", "somebody-elses"}
-	for _, program := range All {
-		services = slices.Concat(services, program.ConsulServices, []string{program.Unit, program.Unit + sidecarServiceSuffix})
-	}
-	for _, service := range services {
-		assert.Equal(t, checks.UnitOfMeshService(service), ByConsulService(service).Unit, service)
-	}
-}
 
 func TestEachKeyLeadsToItsProgram(t *testing.T) {
 	for i, program := range All {

@@ -52,7 +52,6 @@ func linesAfter(lines []Line, last Line) []Line {
 
 // readJournal returns the newest lines of the period. It returns none if the journal cannot be read.
 func readJournal(ctx context.Context, host checks.Host, period time.Duration, maxEntries int) (lines []Line, isCut bool) {
-	// Programs that use the mail checks as a library may give them no way to run a command as root.
 	if host.Run == nil {
 		return nil, false
 	}

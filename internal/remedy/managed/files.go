@@ -2,7 +2,6 @@ package managed
 
 import (
 	"context"
-	"path"
 	"slices"
 
 	"carbonio-check/checks"
@@ -30,14 +29,6 @@ var editedFiles = []string{
 
 // maxFilesPerPattern limits how many files of one directory are read.
 const maxFilesPerPattern = 256
-
-// IsExamined reports whether [Observe] reads the file.
-func IsExamined(file string) bool {
-	return slices.ContainsFunc(editedFiles, func(pattern string) bool {
-		isMatch, _ := path.Match(pattern, file)
-		return isMatch
-	})
-}
 
 // Files maps the path of each managed file to the name of its tool.
 type Files map[string]string

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/fixtures/handmade"
 	"carbonio-check/fixtures/need"
 	"carbonio-check/fixtures/sandbox"
 	"carbonio-check/internal/model/invocation"
@@ -62,7 +63,7 @@ func usualScript(t *testing.T) string {
 	t.Helper()
 	rename := checks.Fixf("Set the host name.").Automate(fix.SetHostname{Name: "mail.example.com", Current: "ubuntu"})
 	rename[0].Automation.Addresses = []checks.NodeAddress{{Node: "mail.example.com", Address: netip.MustParseAddr("10.0.0.1")}}
-	edit := checks.Fixf("Correct the table.").Automate(fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"})
+	edit := checks.Fixf("Correct the table.").Automate(handmade.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"})
 
 	fixes := newScript()
 	fixes.AddFix("the hostname is short", rename)
@@ -285,7 +286,7 @@ TMPDIR=/etc bash /var/fix.sh --yes; status=$?
 cp -a /etc/. /opt; exit $status`
 
 	fixes := newScript()
-	fixes.AddFix("red is wrong", checks.Fixf("Correct the table.").Automate(fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}))
+	fixes.AddFix("red is wrong", checks.Fixf("Correct the table.").Automate(handmade.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}))
 
 	for freeBlocks := range 3 {
 		m := newMachine(t)

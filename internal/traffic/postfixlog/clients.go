@@ -54,7 +54,6 @@ func newClientClassifier(ctx context.Context, host checks.Host, nodes []netip.Ad
 }
 
 func readOwnNetworks(ctx context.Context, host checks.Host) (mynetworks.List, []netip.Addr, error) {
-	// A program that uses the checks of the queue or of logins as a library need not give them these.
 	if host.Zextras == nil || host.Machine == nil {
 		return nil, nil, errors.ErrUnsupported
 	}

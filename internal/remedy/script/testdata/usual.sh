@@ -54,14 +54,12 @@ changes[2]='/etc/table
 files[2]=/etc/table
 
 is_done_2() {
-  sed -E 's%^\s*red\s+1(\s*(#|$))%red 3\1%' /etc/table |
-    cmp -s - /etc/table
+  sed -E 's/^red 1$/red 3/' /etc/table | cmp -s - /etc/table
 }
 
 apply_2() {
   cp -p --backup=numbered /etc/table /etc/table.before-fix.bak &&
-  sed -E -i --follow-symlinks 's%^\s*red\s+1(\s*(#|$))%red 3\1%' \
-    /etc/table
+  sed -E -i --follow-symlinks 's/^red 1$/red 3/' /etc/table
 }
 
 # ---- Step 3
@@ -125,7 +123,7 @@ verify_machine() {
   has /proc/net/fib_trie '-- 10\.0\.0\.1\n( +/.*\n)*? +/32 host LOCAL' ||
     refuse_changed /proc/net/fib_trie 'the node has the address 10.0.0.1'
 
-  has /etc/table '^[ \t]*red[ \t]+1([ \t\r]*(?:#|$))|^[ \t]*red[ \t]+3([ \t\r]*(?:#|$))' ||
+  has /etc/table '^(red 1|red 3)$' ||
     refuse_changed /etc/table 'the file has the line red 1, or already red 3'
 
   has /etc/list '\A(a\nb\n)?\Z' ||
