@@ -42,7 +42,7 @@ type Module struct {
 	// It is optional. It receives the module's findings as they are published, and the clusters of all modules.
 	Summarize func(Scope, []Finding, []Cluster) string
 
-	// How reports show its findings. Most modules set only FoldsValues.
+	// How reports show its findings. All of this is optional.
 
 	// Local is set if each node checks only itself. A report then blames the node that made a finding, even if the
 	// finding is about another node. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
@@ -67,9 +67,6 @@ type Module struct {
 	// NeedsMailService is set if users read the subject as "mail works". Reports then mark it as affected while the only
 	// mailstore, MTA or proxy is down, even if its own checks pass; see [Finding.AsWaivableOutage].
 	NeedsMailService bool
-	// FoldsValues is set if reports show the evidence as [Text.WithFoldedValues] does, so that the text of a server cannot
-	// make a line of its own. Every module should set it, unless its judge joins the lines of a list in a plain string.
-	FoldsValues bool
 }
 
 // A RemedyScope is the part of the platform that a module's remedies change.

@@ -78,12 +78,21 @@ func evidenceLabel(key string) string { return cmp.Or(evidenceLabels[key], key) 
 func foundAndExpectedRows(evidence map[string]string) []detailRow {
 	var rows []detailRow
 	for _, key := range comparedEvidenceKeys {
-		if text, ok := evidence[key]; ok {
-			rows = append(rows, detailRow{label: evidenceLabel(key), text: text, isVerbatim: true, isWhole: key == evidenceWant})
+		text, ok := evidence[key]
+		if !ok {
+			continue
 		}
+
+		if key == evidenceAnswer {
+			text = quoteFurtherLines(text) // The lines of a sample must stay apart for a bug report.
+		}
+		rows = append(rows, detailRow{label: evidenceLabel(key), text: text, isVerbatim: true, isWhole: key == evidenceWant})
 	}
 	return rows
 }
+
+// quoteFurtherLines marks each line after the first, so that it cannot pass for a line of ours.
+func quoteFurtherLines(text string) string { return strings.ReplaceAll(text, "\n", "\n| ") }
 
 // keepLinesWhole returns the rows with a found value that is not wrapped, if that is the line of a file. It is one if the
 // check is about lines, or if the fix changes it.

@@ -234,7 +234,7 @@ func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLin
 	fmt.Fprintf(text, "%s\n%s", result.Message, formatReportingNodesLine(line.results))
 
 	for _, name := range slices.Sorted(maps.Keys(result.Evidence)) {
-		fmt.Fprintf(text, "%s: %s\n", name, result.Evidence[name])
+		fmt.Fprintf(text, "%s: %s\n", name, quoteFurtherLines(result.Evidence[name]))
 	}
 	if why := result.whyItMatters(); why != "" {
 		fmt.Fprintf(text, "why: %s\n", why)

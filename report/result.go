@@ -193,11 +193,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	for name, text := range finding.Evidence {
-		if module != nil && module.FoldsValues {
-			result.Evidence[name] = text.WithFoldedValues()
-		} else {
-			result.Evidence[name] = text.String()
-		}
+		result.Evidence[name] = text.WithFoldedValues()
 	}
 	for _, measurement := range finding.Measurements {
 		if result.Measured == nil {

@@ -223,11 +223,6 @@ func labelSpan(label string) terminal.Span {
 func (p *terminalPage) drawRows(indent int, rows []detailRow) {
 	for _, row := range rows {
 		label := row.label
-		if label == evidenceAnswer {
-			// The lines of a sample must stay apart for a bug report, and must not pass for lines of ours.
-			row.text = strings.ReplaceAll(row.text, "\n", "\n| ")
-		}
-
 		for text := range strings.SplitSeq(row.text, "\n") {
 			if row.isWhole {
 				p.WriteLine(indent, labelSpan(label), plainSpan(text))

@@ -31,7 +31,7 @@ func TestValuesThatTheMessageHasAreLeftOut(t *testing.T) {
 }
 
 func TestALongFoundValueStaysInItsColumn(t *testing.T) {
-	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s", strings.Repeat("value ", 12)+"\nsecond line")
+	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s\nsecond line", strings.Repeat("value ", 12))
 	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), "value\n             value\n             second line\n")
 }
 

@@ -26,7 +26,6 @@ func TestSlowObservedTextMakesNoLineOfItsOwn(t *testing.T) {
 	for _, module := range suite.Modules() {
 		t.Run(module.Name, func(t *testing.T) {
 			t.Parallel()
-			assert.True(t, module.FoldsValues)
 			selection, err := runner.Select(suite, []string{module.Name})
 			require.NoError(t, err)
 

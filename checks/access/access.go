@@ -40,8 +40,6 @@ var Module = &checks.Module{
 	Checks:   []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck, roundTripCheck},
 	Settings: []checks.AnySetting{testaccount.Setting, streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople},
 	Judge:    judge,
-
-	FoldsValues: true,
 }
 
 type localTarget = checks.Target[checks.NoParams]

@@ -22,8 +22,6 @@ var Module = &checks.Module{
 	Checks:   []*checks.Check{modulesCheck, licenceCheck},
 	Settings: []checks.AnySetting{carbonio.LicenceWarnDaysSetting},
 	Judge:    judge,
-
-	FoldsValues: true,
 }
 
 var (

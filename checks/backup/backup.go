@@ -26,8 +26,6 @@ var Module = &checks.Module{
 	Summarize:   summary.Func(summarize),
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
-
-	FoldsValues: true,
 }
 
 var maxBackupAgeSetting = &checks.Setting[platform.Duration]{

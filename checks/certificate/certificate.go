@@ -26,8 +26,6 @@ var Module = &checks.Module{
 	Settings:  []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
 	Judge:     judge,
 	Summarize: summary.Func(summarize),
-
-	FoldsValues: true,
 }
 
 var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{

@@ -30,8 +30,6 @@ var Module = &checks.Module{
 	Summarize: summary.Func(summarize),
 	Settings:  []checks.AnySetting{timezoneSetting, ntpServersSetting, warnOffsetSetting, failOffsetSetting},
 	Local:     true,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

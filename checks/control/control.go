@@ -30,8 +30,6 @@ var Module = &checks.Module{
 	Judge:        judge,
 	RunsAnywhere: true,
 	RemedyScope:  checks.RemedyOutsideNode,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{ansibleCheck, collectionsCheck, inventoryCheck, sshCheck, FleetNodesCheck}

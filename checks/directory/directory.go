@@ -48,8 +48,6 @@ var Module = &checks.Module{
 	Judge:       judgeDirectory,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

@@ -39,8 +39,6 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyOutsideNode,
-
-	FoldsValues: true,
 }
 
 // mtaProbeTimeout is the deadline of the probes that run Carbonio's commands on an MTA.

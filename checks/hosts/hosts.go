@@ -27,8 +27,6 @@ var Module = &checks.Module{
 	Summarize:       summary.Func(summarize),
 	CombineRemedies: combineRemedies,
 	Local:           true,
-
-	FoldsValues: true,
 }
 
 const hostsPath = "/etc/hosts"

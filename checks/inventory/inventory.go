@@ -20,8 +20,6 @@ var Module = &checks.Module{
 	RunsAnywhere: true,
 	SharedFiles:  true,
 	RemedyScope:  checks.RemedyOutsideNode,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

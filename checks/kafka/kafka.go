@@ -29,8 +29,6 @@ var Module = &checks.Module{
 	Judge:       judgeKafka,
 	Summarize:   summarize,
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

@@ -23,8 +23,6 @@ var Module = &checks.Module{
 	Settings:    []checks.AnySetting{publicNamesSetting, idleTestSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
-
-	FoldsValues: true,
 }
 
 // serviceProbeTimeout is the deadline of the probes that make several connections, one after the other.

@@ -50,8 +50,6 @@ var Module = &checks.Module{
 	Judge:            judge,
 	Summarize:        summary.Func(summarize),
 	NeedsMailService: true,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

@@ -35,8 +35,6 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

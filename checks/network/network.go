@@ -39,8 +39,6 @@ var Module = &checks.Module{
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInNetwork,
 	ChecksPaths: true,
-
-	FoldsValues: true,
 }
 
 var (

@@ -52,8 +52,6 @@ var Module = &checks.Module{
 	Judge:       judgePostgres,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

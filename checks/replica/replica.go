@@ -28,8 +28,6 @@ var Module = &checks.Module{
 	Summarize:   summary.Func(summarize),
 	Conclude:    concludePromotability,
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

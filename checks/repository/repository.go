@@ -36,8 +36,6 @@ var Module = &checks.Module{
 	Summarize: summary.Func(summarize),
 	Settings:  []checks.AnySetting{channelSetting},
 	Local:     true,
-
-	FoldsValues: true,
 }
 
 var catalogue = append(slices.Clip(configurationChecks), downloadCheck)

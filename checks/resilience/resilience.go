@@ -20,8 +20,6 @@ var Module = &checks.Module{
 	Conclude:     concludeResilience,
 	RemedyScope:  checks.RemedyInCluster,
 	BlamesNoNode: true,
-
-	FoldsValues: true,
 }
 
 // severalServers lists the scenarios in which a platform can lose one node and keep another.

@@ -37,8 +37,6 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyOutsideNode,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

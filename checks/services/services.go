@@ -33,8 +33,6 @@ var Module = &checks.Module{
 	Checks: allChecks,
 	Judge:  judge,
 	Local:  true,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

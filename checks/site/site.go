@@ -21,8 +21,6 @@ var Module = &checks.Module{
 	Settings:         []checks.AnySetting{siteCommandsSetting},
 	Judge:            judge,
 	Local:            true,
-
-	FoldsValues: true,
 }
 
 var siteCommandsSetting = &checks.Setting[[]Entry]{

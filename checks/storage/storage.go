@@ -39,8 +39,6 @@ var Module = &checks.Module{
 	Summarize:   summary.Func(summarize),
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

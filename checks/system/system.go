@@ -31,8 +31,6 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Summarize:   summary.Func(summarize),
 	Local:       true,
-
-	FoldsValues: true,
 }
 
 // catalogue lists the checks in the order in which a report shows them.

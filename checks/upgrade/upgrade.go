@@ -43,8 +43,6 @@ var Module = &checks.Module{
 	Judge:    judge,
 	Conclude: concludeRestartReadiness,
 	Local:    true,
-
-	FoldsValues: true,
 }
 
 // Unexamined lists the risks of an upgrade that no check covers. A report shows them to the user.

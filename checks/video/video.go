@@ -18,8 +18,6 @@ var Module = &checks.Module{
 	Topic:  "the video server",
 	Checks: catalogue,
 	Judge:  judge,
-
-	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{publicAddressCheck, janusRespondsCheck, udpPortRangeCheck}

@@ -24,8 +24,6 @@ var Module = &checks.Module{
 	Judge:       judgeEnsemble,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
-
-	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{serverModeCheck, transactionLagCheck, registeredBrokersCheck, failureToleranceCheck}

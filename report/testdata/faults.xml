@@ -170,7 +170,7 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
 seen from: svc1.example.com
 address: 172.16.0.12
 path: 1  10.0.0.1  0.4 ms
-2  no answer
+| 2  no answer
 seen: 0 of 3 answered
 want: 3 of 3
 fix: ip -br addr                # on svc2

@@ -13,7 +13,7 @@
 seen from: svc1.example.com
 a�b: z̷̧̢̨a̶l̷g̵o
 seen: first
-second cell�
+| second cell�
 fix: rm -rf �[8m/ # hidden
 echo fine
 the same target, another message
