@@ -15,6 +15,7 @@ GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -timeout 30m
 # The packages that take longest start first, so that no core is idle at the end.
 TEST_PACKAGES := ./cli ./fixtures/released ./...
 QUICK_TESTS := -skip '^TestSlow' $(TEST_PACKAGES)
+SLOW_PACKAGES = ./fixtures/demo $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestSlow' .)))
 # With TEST_CACHE=1, the race, slow and real tests reuse earlier results, as the quick ones always do.
 COUNT    := $(if $(filter 1,$(TEST_CACHE)),,-count=1)
 GO_TEST_REAL := $(GO) test -vet=off -tags real -parallel 4 -timeout 180m
@@ -105,9 +106,9 @@ test-race: export GORACE ?= atexit_sleep_ms=0
 test-race: ## run the same tests with the race detector; needs a C compiler
 	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race $(COUNT) $(QUICK_TESTS)
 
-# The demo is among the slowest packages, so it starts first.
+test-slow: RUN := ^TestSlow
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(LESS_GC) $(GO_TEST) -timeout 90m $(COUNT) -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(LESS_GC) $(GO_TEST) -timeout 90m $(COUNT) -run '$(RUN)' $(SLOW_PACKAGES)
 
 test-days: ## simulate the days of busy servers at every size and seed; takes 40 minutes
 	$(LESS_GC) $(GO_TEST) -tags long -timeout 180m -count=1 -v -run '^TestLongDays$$/$(RUN)' ./fixtures/busy
