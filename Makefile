@@ -115,7 +115,6 @@ test-days: ## simulate the days of busy servers at every size and seed; takes 40
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cli -run 'Page|Sample|^TestMan[A-Z]|^TestScreens' -update
-	$(GO) test ./fixtures/released -run ListOfLaterChecks -update
 	$(GO) test ./subjects -run 'Messages|ProbeKinds|Headlines' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual ./history -run ManualSamples -update

@@ -320,7 +320,7 @@ func (f Finding) Shows(effects ...userservice.Effect) Finding {
 }
 
 // AsOutage marks a failure as an outage: a service that the platform needs has stopped working.
-// An outage stays a failure even if another finding explains it, and no waiver covers it.
+// An outage stays a failure even if another finding explains it. No waiver covers that of a cluster or of another node.
 // A finding that is not a failure is not marked.
 func (f Finding) AsOutage() Finding {
 	f.Stopped = f.Status == Fail
@@ -328,7 +328,7 @@ func (f Finding) AsOutage() Finding {
 }
 
 // AsWaivableOutage marks a failure as an outage that an administrator may plan, such as the stop of the only mailstore.
-// A waiver or a maintenance window keeps it out of the verdict, but the report still shows it as an outage.
+// A waiver for its target or a maintenance window keeps it out of the exit status, but the report still shows it as an outage.
 func (f Finding) AsWaivableOutage() Finding {
 	f = f.AsOutage()
 	f.Waivable = f.Stopped

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,10 +15,9 @@ import (
 var Waivers = &Setting[[]Waiver]{
 	Key: "waivers",
 	Doc: "Findings that you accept until a given date. They are shown as waived and do not affect the verdict. " +
-		"A waiver does not cover a status worse than accept (warn, unknown or fail), most consequences of the finding, " +
-		"or a cluster's outage. It does cover the stop of the only mailstore, MTA or proxy, but the report still says that the " +
-		"service is down. The keys target and vantage (the node that ran the check) are " +
-		"optional, and * in them matches any text.",
+		"A waiver covers the findings of its check up to the status accept (warn, unknown or fail), and their symptoms. " +
+		"It covers a problem that affects users only if its target is more than *, and it never covers a cluster's outage. " +
+		"The keys target and vantage (the node that ran the check) are optional, and * in them matches any text.",
 	Sample: "- check: storage.space\n" +
 		"  target: /opt*\n" +
 		"  vantage: mbox1.example.com\n" +
@@ -32,8 +30,8 @@ var Waivers = &Setting[[]Waiver]{
 var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 	Key: "maintenance",
 	Doc: "Nodes that are under maintenance. Findings from or about these nodes, and their consequences, are shown " +
-		"but do not affect the verdict, except for the outage of a cluster or another node. The stop of the only mailstore, MTA or proxy does not " +
-		"affect the verdict either, but the report still says that the service is down. " +
+		"but do not affect the exit status, except for the outage of a cluster or another node. While a window hides a problem, " +
+		"the verdict is IN MAINTENANCE. The command upgrade ignores windows. " +
 		"If from is omitted, the maintenance starts immediately.",
 	Sample: "- node: svc2.example.com\n" +
 		"  from: 2027-01-15T22:00+01:00\n" +
@@ -98,28 +96,18 @@ func requireReasonAndEndDate(kind, reason string, until Date) error {
 	return nil
 }
 
+// HasTarget reports whether the waiver is for certain targets, and not for whatever its check finds.
+func (w Waiver) HasTarget() bool { return strings.Trim(w.Target, "*?") != "" }
+
 // MatchesVantage reports whether the waiver applies to findings from the given node.
 func (w Waiver) MatchesVantage(vantage string) bool { return matchesWaiverPattern(w.Vantage, vantage) }
 
 // Matches reports whether the waiver names the finding's check, target and vantage.
-// A matching waiver may still not cover the finding; see [Waiver.RefusalReason].
+// A matching waiver may still not cover the finding, for example because it has expired.
 func (w Waiver) Matches(finding Finding) bool {
 	return w.Check == finding.Check.ID &&
 		matchesWaiverPattern(w.Target, cmp.Or(finding.Target, finding.Vantage)) &&
 		w.MatchesVantage(finding.Vantage)
-}
-
-// RefusalReason returns why the waiver does not cover a finding that it matches, or "" if it does.
-func (w Waiver) RefusalReason(finding Finding, now time.Time) string {
-	switch {
-	case !now.Before(w.Until.End()):
-		return "its waiver expired on " + w.Until.String()
-	case finding.Stopped && !finding.Waivable:
-		return "a waiver does not cover an outage"
-	case slices.Index(Statuses, finding.Status) > slices.Index(Statuses, w.Accept):
-		return fmt.Sprintf("its waiver accepts no status worse than %s", w.Accept)
-	}
-	return ""
 }
 
 // matchesWaiverPattern reports whether text matches a waiver's pattern.

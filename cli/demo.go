@@ -61,7 +61,7 @@ run inside this process, so the demo contacts no other machine.`,
 	flags.BoolVar(&opts.platform.Installed, "installed", false, "Simulate an installed platform with running clusters")
 	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "Simulate an installed platform before an upgrade")
 	flags.StringVar(&opts.release, "release", "",
-		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default for 15 nodes: 25.6")
+		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default: the newest, or with --upgrade the one before it")
 	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
 	help.GroupFlags(flags, "Simulation")
 	addReportFlags(cmd, suite, &opts.report)

@@ -28,7 +28,7 @@ import (
 // problems, and a waiver that ends on the 20th. On all other nights nothing is printed.
 func TestSlowAMonthOfNights(t *testing.T) {
 	suite := assembleSuite(t)
-	healthy := demotest.ObserveOnce(t, suite, demo.Options{Installed: true})
+	healthy := demotest.ObserveOnce(t, suite, demo.InstalledWithZooKeeper)
 	from := map[string][]runner.Node{}
 	for _, single := range demo.SingleFaults() {
 		switch name := single.Findings[0]; name {

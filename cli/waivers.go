@@ -28,6 +28,8 @@ the overall result. To waive a problem, add an entry like this to the configurat
       until: 2027-01-31
       reason: the new disks arrive in January
 
+If the problem affects users, the waiver also needs a target. The report then names it.
+
 The exit status is 0 if no waiver has expired, 1 if one has, and 2 if a waiver is invalid
 or refers to an unknown check.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",

@@ -19,12 +19,8 @@ type ReleaseChanges struct {
 	Steps    []UpgradeStep
 	Packages []AddedPackage
 
-	// DroppedStores lists the S3 connector types that the release no longer supports and that must be migrated,
-	// according to its release notes. They are spelled as in the output of "carbonio core listBuckets".
-	DroppedStores []string
-
-	// KeptStores lists all types of connectors and volumes that the release still supports, so it rules out types that
-	// the release notes do not name. It is nil if the release drops no other types than DroppedStores.
+	// KeptStores lists all types of connectors and volumes that the release supports or migrates by itself, as
+	// "carbonio core listBuckets" spells them. It is nil if the release drops no type.
 	KeptStores []string
 }
 

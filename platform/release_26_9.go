@@ -5,13 +5,13 @@ import "carbonio-check/internal/model/checklist"
 // Release26_9 is Carbonio 26.9. It has a single connector type for all S3 stores except Amazon's, and logs mail
 // only to /var/log/carbonio.log. From this release on, service-discover registers its servers in LDAP itself.
 var Release26_9 = registerRelease(ReleaseChanges{
-	Release:       Release{Year: 26, Month: 9},
-	Gates:         []Gate{GateOneRepository, GateValidLicence},
-	DroppedStores: []string{"CustomS3", "ScalityS3", "Ceph", "MinIO"},
-	// The release notes keep local storage, Standard S3 and Carbonio S3 for AWS. Of the types in the CLI reference of 26.6,
-	// that also drops Alibaba, Cloudian, EMC, OpenIO, Swift and Yandex (changelog 202610-2088 of zextras/tech-doc).
+	Release: Release{Year: 26, Month: 9},
+	Gates:   []Gate{GateOneRepository, GateValidLicence},
+	// The release notes keep local storage, Standard S3 and Carbonio S3 for AWS, and the upgrade itself migrates Custom S3,
+	// Scality, Ceph and MinIO (changelog 202611-2127 of zextras/tech-doc, commit 2dd357e5). Of the types in the CLI reference
+	// of 26.6, that drops Alibaba, Cloudian, EMC, OpenIO, Swift and Yandex (changelog 202610-2088).
 	// A local volume is created as "FileBlob", and listed as "LOCAL".
-	KeptStores: []string{"Local", "FileBlob", "S3"},
+	KeptStores: []string{"Local", "FileBlob", "S3", "CustomS3", "ScalityS3", "Ceph", "MinIO"},
 	Packages: []AddedPackage{
 		{
 			Name: "carbonio-preview-db",

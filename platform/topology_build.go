@@ -246,5 +246,32 @@ func nodesFromHostsFile(self string, hosts []HostsLine) []Node {
 			nodes = append(nodes, Node{Name: name, Address: address, AddressFrom: addressFromHostsFile})
 		}
 	}
+
+	// Beside other hosts, a name on a loopback address may be a node with a wrong line. Alone, it is more likely the name
+	// that the machine had when its system was installed.
+	if len(nodes) > 1 {
+		nodes = append(nodes, xslices.Map(HostsOnLoopback(self, hosts), func(name string) Node { return Node{Name: name} })...)
+	}
 	return nodes
+}
+
+// HostsOnLoopback returns the other hosts of self's domain to which /etc/hosts gives only a loopback address.
+func HostsOnLoopback(self string, hosts []HostsLine) []string {
+	addressesByName := AddressesByHostName(hosts)
+	_, localDomain, _ := strings.Cut(strings.ToLower(self), ".")
+	isOwnName := func(name string) bool { return strings.EqualFold(name, self) || ShortHostname(name) == "localhost" }
+
+	var names []string
+	for _, line := range hosts {
+		if !line.IsUsedByResolver() || !line.Address.IsLoopback() || len(line.Names) == 0 || slices.ContainsFunc(line.Names, isOwnName) {
+			continue
+		}
+
+		name := strings.ToLower(line.Names[0])
+		_, domain, _ := strings.Cut(name, ".")
+		if _, hasAddress := pickNodeAddress(addressesByName[name]); !hasAddress && domain == localDomain && IsValidFQDN(name) {
+			names = xslices.AppendMissing(names, name)
+		}
+	}
+	return names
 }

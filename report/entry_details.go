@@ -61,7 +61,7 @@ func (d describer) factRows(entry *problemEntry) []detailRow {
 		rows = append(rows, detailRow{label: labelCause, text: cause})
 	}
 
-	if entry.headline().Status != checks.Unknown || d.isVerbose {
+	if head := entry.headline(); head.Status != checks.Unknown || head.declarations().Marks.Guess() != nil || d.isVerbose {
 		rows = append(rows, allEvidenceRows(evidence)...)
 	} else {
 		rows = append(rows, foundAndExpectedRows(evidence)...)

@@ -12,7 +12,8 @@ import (
 )
 
 // newsHeadline returns the words for a problem in the subject of a message. Both parts are always valid, even for a
-// module of another project. The check's headline states a fault, so it does not apply to a result that is unknown.
+// module of another project. The check's headline states a fault, so it does not apply to a result that is unknown,
+// unless only the fault's weight is.
 func (r Result) newsHeadline() checks.Headline {
 	marks := r.declarations().Marks
 	candidates := []checks.Headline{marks.Headline()}
@@ -25,7 +26,7 @@ func (r Result) newsHeadline() checks.Headline {
 			checks.Headline{Problem: name + "'s redundancy is not confirmed", Repair: r.checkDefinition().Headline.Repair})
 	}
 
-	if r.foldedStatus() == checks.Unknown {
+	if r.foldedStatus() == checks.Unknown && marks.Guess() == nil {
 		candidates = append(candidates,
 			r.unknownHeadline(),
 			checks.Headline{Problem: "a check has no result", Repair: "the check has a result again"})

@@ -175,6 +175,8 @@ func verdictCSSClass(verdict runner.Verdict) string {
 		return "pass"
 	case runner.VerdictNotReady, runner.VerdictFailed:
 		return "fail"
+	case runner.VerdictInMaintenance:
+		return "warn"
 	}
 	return "unknown"
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -89,7 +90,7 @@ func WriteJUnit(w io.Writer, report Report) error {
 // It leaves out the reason, which may quote a file or Ansible. CI servers mask secrets in their logs, but not in files.
 func WriteJUnitNotRun(w io.Writer, run RunInfo) error {
 	suite := newJUnitSuite(run, checks.Vantage{})
-	suite.add(newNothingCheckedCase("the run could not start or finish; the reason is in the job's log"))
+	suite.add(newUncheckedCase(junitNothingCheckedName, "nothing was checked: the run could not start or finish; the reason is in the job's log"))
 	return sumJUnitSuites(run, suite).write(w)
 }
 
@@ -145,7 +146,11 @@ func newJUnitReport(report Report) junitReport {
 
 	if hasCheckedNothing(report) {
 		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newNothingCheckedCase(explainNothingChecked(report)))
+		suitesByNode[""].add(newUncheckedCase(junitNothingCheckedName, "nothing was checked: "+explainNothingChecked(report)))
+	}
+	for _, subject := range report.unchecked {
+		ensureSuite(checks.Vantage{})
+		suitesByNode[""].add(newUncheckedCase(checkid.SubjectOf(subject.Check)+".checked", subject.Name+" was not checked: "+subject.Reason))
 	}
 
 	for _, suite := range suites {
@@ -183,11 +188,11 @@ func hasCheckedNothing(report Report) bool {
 	return report.Verdict == runner.VerdictNothingChecked
 }
 
-func newNothingCheckedCase(reason string) junitCase {
-	message := "nothing was checked: " + reason
+// newUncheckedCase returns the error for a run or a subject that has only skips, which a CI server would show as green.
+func newUncheckedCase(name, message string) junitCase {
 	return junitCase{
 		Class: junitNothingCheckedClass,
-		Name:  junitNothingCheckedName,
+		Name:  name,
 		Time:  formatJUnitSeconds(0),
 		Error: &junitOutcomeElement{Type: junitNothingCheckedName, Message: message, junitText: newJUnitText(message)},
 	}

@@ -111,10 +111,12 @@ func describeVerdictWarnings(report Report) []verdictLimit {
 // describeCaveat returns the caveat. That of a guess gets the command that settles it.
 func (r Report) describeCaveat(caveat string) verdictLimit {
 	guess := r.Run.Guess
-	if caveat != guess.Caveat || guess.Flag == "" || !shell.IsPlain(guess.Value) {
+	if caveat != guess.Caveat || len(guess.Options) == 0 {
 		return verdictLimit{text: caveat}
 	}
-	return verdictLimit{text: caveat, purpose: guess.Condition, command: r.checkCommand(scriptFile, guess.Flag, guess.Value)}
+
+	options := xslices.Map(guess.Options, func(option preinstall.Option) string { return option.Flag + " " + shell.Quote(option.Value).String() })
+	return verdictLimit{text: caveat, purpose: guess.Condition, command: r.checkCommand(scriptFile, options...)}
 }
 
 // describeMissingRoot returns the clause on the nodes that were checked without root, or "" if there are none.

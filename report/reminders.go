@@ -3,13 +3,12 @@ package report
 // This file presents what a run has left open. The omissions and the reminders share one paragraph below the verdict.
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/internal/diagnosis/preinstall"
-	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -17,6 +16,17 @@ import (
 
 // maxReminderRows is how many rows the reminders may add to the omissions, which are never shortened.
 const maxReminderRows = 2
+
+// withUncheckedSubjects returns the run with the subjects as its first omissions, in place of their reminders.
+func (r RunInfo) withUncheckedSubjects(subjects []preinstall.Omission) RunInfo {
+	r.NotChecked = slices.Concat(subjects, r.NotChecked)
+	r.Reminders = slices.DeleteFunc(slices.Clone(r.Reminders), func(reminder preinstall.Reminder) bool {
+		return slices.ContainsFunc(subjects, func(subject preinstall.Omission) bool {
+			return checkid.SubjectOf(subject.Check) == checkid.SubjectOf(reminder.Check)
+		})
+	})
+	return r
+}
 
 // drawUnchecked draws the longest wording whose reminders fit into maxReminderRows. A verbose page has no such limit.
 func (p *terminalPage) drawUnchecked(report Report) {
@@ -70,9 +80,6 @@ func shortenReminders(report Report, reminders []preinstall.Reminder) []string {
 	versions := []string{joinUnchecked(report, reminders)}
 	for i := range reminders {
 		reminders[i].Hint = ""
-		if len(reminders[i].FailsOn) > 0 {
-			reminders[i].Reason = "" // Its clause is complete without one.
-		}
 	}
 	versions = append(versions, joinUnchecked(report, reminders))
 
@@ -91,26 +98,18 @@ func shortenReminders(report Report, reminders []preinstall.Reminder) []string {
 }
 
 // joinUnchecked returns the report's omissions with the reminders, as in
-// "video cannot use the S3 bucket; not checked: SPF and DMARC (split DNS)".
+// "not checked: SPF and DMARC (split DNS)".
 func joinUnchecked(report Report, reminders []preinstall.Reminder) string {
-	shortNames := english.ShortenNodeNames(report.AllNodeNames())
-
-	var clauses []string
 	unchecked := slices.Clone(report.Run.NotChecked)
 	for _, reminder := range reminders {
 		reason := reminder.Reason
 		if reminder.Hint != "" {
 			reason += "; " + reminder.Hint
 		}
-		if len(reminder.FailsOn) == 0 {
-			unchecked = append(unchecked, preinstall.Omission{Name: reminder.Name, Reason: reason})
-			continue
-		}
-
-		nodes := xslices.Map(reminder.FailsOn, func(node string) string { return cmp.Or(shortNames[node], node) })
-		clauses = append(clauses, withReason(listWithAnd(nodes, maxNamesInList)+" cannot use "+reminder.Name, reason))
+		unchecked = append(unchecked, preinstall.Omission{Name: reminder.Name, Reason: reason})
 	}
 
+	var clauses []string
 	if len(unchecked) > 0 {
 		clauses = append(clauses, "not checked: "+describeOmissions(unchecked))
 	}

@@ -36,6 +36,7 @@ type Report struct {
 
 	acceptedOutages []incident.Incident
 	undecided       []undecidedCheck
+	unchecked       []preinstall.Omission // the named subjects that have no result
 	options         Options
 	facts           map[string]string // the lines of facts, by subject
 	metricDocs      map[string]string // the description of each measured metric, by name
@@ -104,7 +105,8 @@ type RunInfo struct {
 	// Premises are the mail domain, the public name and the public address against which the checks were judged.
 	// [New] takes them from the findings.
 	Premises []premise.Premise `json:"premises,omitempty"`
-	// NotChecked lists the essential checks that did not run before the installation, and rules that were not interpreted.
+	// NotChecked lists the named subjects that have no result, the essential checks that did not run before the
+	// installation, and rules that were not interpreted.
 	NotChecked []preinstall.Omission `json:"not_checked,omitempty"`
 	// Reminders lists what else the installation needs or the configuration names, and the run has left open.
 	Reminders []preinstall.Reminder `json:"reminders,omitempty"`
@@ -135,6 +137,7 @@ func (r RunInfo) endTime() time.Time { return r.Started.Add(r.Duration) }
 func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options Options) Report {
 	run.Premises = collectPremises(judgement.Findings)
 	run.Notes = appendNotes(run.Notes, judgement.Findings)
+	run = run.withUncheckedSubjects(judgement.Unchecked)
 
 	report := Report{
 		Schema:     Schema,
@@ -148,6 +151,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 		metricDocs: map[string]string{},
 	}
 	report.Run.Nodes = len(nodes)
+	report.unchecked = report.Run.NotChecked[:len(judgement.Unchecked)]
 	if !report.isOutagesRun() {
 		report.facts = sanitizeSummaries(judgement.Summaries)
 		report.undecided = findUndecidedChecks(run, judgement.Findings)

@@ -222,7 +222,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 
 	result.screenSubject = finding.Marks.Subject()
 	result.exampleInventory = finding.Marks.ExampleInventory()
-	result.hasOmission = finding.Marks.Omission() != nil || finding.Marks.Has(mark.OtherNodeMayServe)
+	result.hasOmission = finding.Marks.Omission() != nil
 	if hidden := finding.Marks.Hidden(); hidden != nil {
 		result.hidesProblem = true
 		result.hidesFailure = hidden.IsFailure

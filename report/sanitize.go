@@ -32,7 +32,7 @@ func sanitizeLines(lines []string) []string {
 }
 
 func sanitizeRunInfo(run RunInfo) RunInfo {
-	sanitizeInPlace(&run.ID, &run.Tool, &run.Release, &run.Upgrade, &run.Inventory, &run.Assumed, &run.NodeSource, &run.Guess.Caveat)
+	sanitizeInPlace(&run.ID, &run.Tool, &run.Release, &run.Upgrade, &run.Inventory, &run.Assumed, &run.NodeSource, &run.Guess.Caveat, &run.Guess.Condition)
 	for _, list := range []*[]string{&run.Config, &run.Asked, &run.Skipped, &run.Notes, &run.SkipNotes, &run.Unexamined, &run.Caveats} {
 		*list = sanitizeLines(*list)
 	}
@@ -61,7 +61,6 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 	for i := range run.Reminders {
 		reminder := &run.Reminders[i]
 		sanitizeInPlace(&reminder.Name, &reminder.Check, &reminder.Reason, &reminder.Hint)
-		reminder.FailsOn = sanitizeLines(reminder.FailsOn)
 	}
 	run.FailingMethods = slices.Clone(run.FailingMethods)
 	for i := range run.FailingMethods {

@@ -124,6 +124,9 @@ func addLesserCounts(report Report, parts []string) string {
 	if counts.unknown > 0 {
 		parts = append(parts, fmt.Sprintf("%d unknown", counts.unknown))
 	}
+	if count := len(report.unchecked); count > 0 {
+		parts = append(parts, english.Count(count, "subject")+" not checked")
+	}
 	if count := report.Summary.Waived; count > 0 {
 		parts = append(parts, fmt.Sprintf("%d waived", count))
 	}

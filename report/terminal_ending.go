@@ -207,7 +207,7 @@ func (p *terminalPage) drawVerdictLimit(limit verdictLimit) {
 
 	p.drawMarked(indent, limit.text, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
 	if limit.command != "" {
-		p.WriteLine(indent, plainSpan(limit.purpose+", run:"))
+		p.WriteParagraph(indent, indent, plainSpan(limit.purpose+", run:"))
 		p.drawLines(indent+2, fixtext.Block{Kind: fixtext.Run, Lines: []string{limit.command}})
 	}
 }
@@ -352,6 +352,8 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 		style = terminal.StyleGreen
 	case runner.VerdictNotReady, runner.VerdictFailed:
 		style = terminal.StyleRed
+	case runner.VerdictInMaintenance:
+		style = terminal.StyleYellow
 	}
 
 	p.WriteParagraph(0, 2,

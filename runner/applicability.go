@@ -103,7 +103,7 @@ func (v probingNode) exclusionOf(
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are
-// unknown. Such a check runs, but only warns. For a check that needs a setting, see [probingNode.triesSetting].
+// unknown. Such a check runs, but its problems are guesses. For a check that needs a setting, see [probingNode.triesSetting].
 func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
 		soleserver.Node(v.Node).Has(check.Components...)

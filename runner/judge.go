@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/x/xslices"
 )
@@ -22,6 +23,8 @@ type Judgement struct {
 	Clusters []checks.Cluster
 	Coverage Coverage
 	Verdict  Verdict
+	// Unchecked lists the subjects that the user has named, and that have no result.
+	Unchecked []preinstall.Omission
 	// Services say whether mail and webmail work. They refer to Findings by index, and are nil before the installation.
 	Services []availability.Status
 	// Modules are the modules that were judged. A report needs their traits, such as [checks.Module.Local].
@@ -55,11 +58,14 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 		Outputs:   c.runJudges(),
 	})
 
+	unchecked := listUncheckedSubjects(run, result.Findings)
+
 	return Judgement{
 		Findings:  result.Findings,
 		Clusters:  result.Clusters,
 		Coverage:  countCoverage(suite, run, result.Findings),
-		Verdict:   decideVerdict(run, result.Findings),
+		Verdict:   decideVerdict(run, result, unchecked),
+		Unchecked: unchecked,
 		Services:  result.Services,
 		Modules:   suite.Modules(),
 		Incidents: result.Incidents,

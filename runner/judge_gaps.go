@@ -18,10 +18,10 @@ import (
 // status Skip or Unknown. It drops the findings of nodes to which the check does not apply.
 func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, fromJudge []*checks.Finding) {
 	exclusions := map[string]exclusion{}
-	onlyWarns := map[string]bool{}
+	mayNeed := map[string]bool{}
 	for _, vantage := range c.vantages {
 		exclusions[vantage.Node] = c.exclusionOf(module, check, vantage)
-		onlyWarns[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
+		mayNeed[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
 	}
 	skipsEachTarget := isSkippedByTarget(check, c.run.Scope)
 
@@ -40,11 +40,9 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 			}
 		}
 		failsEveryRole := finding.Marks.Has(mark.FailsEveryRole)
-		if onlyWarns[finding.Vantage] && !failsEveryRole {
-			*finding = soleserver.AsWarning(c.run.Scope, *finding, check.Components...)
-		}
-		if finding.Marks.Has(mark.OtherNodeMayServe) && !c.run.Asked.IsNamed(check.ID) {
-			*finding = soleserver.AsSkip(*finding)
+		mayBeAvoided := finding.Marks.Has(mark.OtherNodeMayServe) && !c.run.Asked.IsNamed(check.ID)
+		if mayNeed[finding.Vantage] && !failsEveryRole || mayBeAvoided {
+			*finding = soleserver.ForRoles(c.run.Scope, *finding, check.Components...)
 		}
 		if skipsEachTarget {
 			*finding = check.Skip(checks.Inferred(finding.Vantage), finding.Target, "%s", scenarioSkipReason(check, c.run.Scope))

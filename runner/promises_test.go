@@ -43,7 +43,7 @@ func TestWithdrawnPromise(t *testing.T) {
 		},
 		"maintenance": {
 			ping: silent, windows: []checks.MaintenanceWindow{{Node: "n2", Until: until, Reason: "updates"}},
-			wantStatus: checks.Skip, wantCause: new(ping.Ref("n2")), wantWaived: true, wantVerdict: VerdictReady,
+			wantStatus: checks.Skip, wantCause: new(ping.Ref("n2")), wantWaived: true, wantVerdict: VerdictInMaintenance,
 		},
 		"a skipped check": {ping: answers, skip: []string{port.ID}, wantStatus: checks.Skip, wantVerdict: VerdictPassed},
 		"a check that is not selected": {

@@ -1,8 +1,20 @@
 package runner
 
+// This file decides the verdict, from which the exit status follows.
+
 import (
+	"cmp"
+	"slices"
+
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/diagnosis"
+	"carbonio-check/internal/diagnosis/availability"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/model/runkind"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Verdict is the overall result of a run.
@@ -15,42 +27,98 @@ const (
 	VerdictNotReady       Verdict = "not-ready"       // all checks were selected, and at least one failed
 	VerdictPassed         Verdict = "passed"          // none of the selected checks failed or is unknown
 	VerdictFailed         Verdict = "failed"          // at least one of the selected checks failed
-	VerdictUndetermined   Verdict = "undetermined"    // no check failed, but some could not be judged
+	VerdictUndetermined   Verdict = "undetermined"    // no check failed, but a result is unknown, or a named subject has none
 	VerdictNothingChecked Verdict = "nothing-checked" // none of the selected checks applies here
+	VerdictInMaintenance  Verdict = "in-maintenance"  // the run would pass, but a maintenance window hides a problem
 )
 
-func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
-	var anyFailed, anyUnknown, anyChecked bool
-	for _, finding := range findings {
-		switch {
-		case finding.Status == checks.Pass && finding.Check.Implicit:
-			// An implicit check runs without being selected, so its pass says nothing about what the user asked for.
-			// It counts only if the user selected nothing but the check's own module.
-			anyChecked = anyChecked || run.Asked.HasOnlyModules(checkid.SubjectOf(finding.Check.ID))
-		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
-			anyChecked = true
-		case finding.Status == checks.Skip && finding.Original != nil:
-			// A withdrawn promise of redundancy was checked, even if the run does not report its obstacle.
-			anyChecked = true
-		case finding.Status == checks.Fail:
-			anyFailed = true
-		case finding.Status == checks.Unknown:
-			anyUnknown = true
+// decideVerdict returns the verdict for all that the report shows. A fault whose weight depends on a guess has the
+// status Unknown by now.
+func decideVerdict(run MergedRun, result diagnosis.Result, unchecked []preinstall.Omission) Verdict {
+	hasStatus := map[checks.Status]bool{}
+	var anyChecked, anyHiddenByWindow bool
+	for finding := range xslices.Pointers(result.Findings) {
+		anyChecked = anyChecked || wasChecked(run.Asked, finding)
+		if finding.Waived == nil {
+			hasStatus[finding.Status] = true
+		} else if finding.Waived.Node != "" {
+			anyHiddenByWindow = true
 		}
 	}
 
+	harmsUsers := func(service availability.Status) bool {
+		return service.HarmsUsers() && result.Findings[service.Finding].Waived == nil
+	}
+	hasFailed := hasStatus[checks.Fail] || slices.ContainsFunc(result.Services, harmsUsers)
 	allSelected := run.Asked.IsAll() && len(run.Asked.skipped) == 0
+
 	switch {
-	case anyFailed && allSelected:
+	case hasFailed && allSelected:
 		return VerdictNotReady
-	case anyFailed:
+	case hasFailed:
 		return VerdictFailed
-	case anyUnknown, run.Run.Interrupted, run.Partial:
+	case hasStatus[checks.Unknown], anyChecked && len(unchecked) > 0, run.Run.Interrupted, run.Partial:
 		return VerdictUndetermined
 	case !anyChecked:
 		return VerdictNothingChecked
+	case anyHiddenByWindow:
+		return VerdictInMaintenance
 	case allSelected:
 		return VerdictReady
 	}
 	return VerdictPassed
+}
+
+// wasChecked reports whether the finding is a result for what the user has selected.
+func wasChecked(selection Selection, finding *checks.Finding) bool {
+	if finding.Status == checks.Pass && finding.Check.Implicit {
+		// An implicit check runs without being selected, so its pass says nothing about what the user asked for.
+		// It counts only if the user selected nothing but the check's own module.
+		return selection.HasOnlyModules(checkid.SubjectOf(finding.Check.ID))
+	}
+	return hasResult(finding)
+}
+
+// hasResult reports whether the finding is no plain skip. A consequence and a withdrawn promise of redundancy are
+// published as skips too.
+func hasResult(finding *checks.Finding) bool {
+	return finding.Status != checks.Skip || finding.Original != nil
+}
+
+// listUncheckedSubjects returns the subjects that the user has named, and whose checks were all skipped. It returns none
+// if nothing at all was checked for one reason, because the verdict then gives that reason.
+func listUncheckedSubjects(run MergedRun, findings []checks.Finding) []preinstall.Omission {
+	if run.Asked.Kind() == runkind.Outages {
+		return nil // That command names the checks of all components, whichever the platform has.
+	}
+
+	var anyChecked bool
+	isChecked := map[string]bool{}
+	firstSkips := map[string]*checks.Finding{}
+	for finding := range xslices.Pointers(findings) {
+		subject := checkid.SubjectOf(finding.Check.ID)
+		anyChecked = anyChecked || wasChecked(run.Asked, finding)
+		if hasResult(finding) {
+			isChecked[subject] = true
+		} else if !finding.Check.Implicit {
+			firstSkips[subject] = cmp.Or(firstSkips[subject], finding)
+		}
+	}
+
+	var unchecked []preinstall.Omission
+	for _, subject := range xslices.SortedUnique(xslices.Map(run.Asked.requested, checkid.SubjectOf)) {
+		if skip := firstSkips[subject]; skip != nil && !isChecked[subject] {
+			unchecked = append(unchecked, preinstall.Omission{
+				Name:   cluster.DisplayName(subject),
+				Check:  skip.Check.ID,
+				Reason: cmp.Or(remote.ExplainAbsence(subject, run.Scope.Topology), skip.Message.String()),
+			})
+		}
+	}
+
+	hasOneReason := xslices.All(unchecked, func(subject preinstall.Omission) bool { return subject.Reason == unchecked[0].Reason })
+	if !anyChecked && hasOneReason {
+		return nil
+	}
+	return unchecked
 }

@@ -106,7 +106,7 @@ func TestWaive(t *testing.T) {
 			findings: []checks.Finding{ping.Fail(n1, "n2", "lost").AsOutage()},
 			waivers:  waiver(nil),
 			windows:  nil,
-			want:     []string{"fail n2: lost (a waiver does not cover an outage)"},
+			want:     []string{"fail n2: lost (a waiver does not cover this outage)"},
 			verdict:  VerdictNotReady,
 		},
 		{
@@ -244,10 +244,10 @@ func TestWaive(t *testing.T) {
 				"waived skip n2: blocked by m.ping n2",
 				"waived skip kafka: blocked by m.ping n2",
 			},
-			verdict: VerdictReady,
+			verdict: VerdictInMaintenance,
 		},
 		{
-			name: "maintenance does not cover an outage",
+			name: "maintenance does not cover this outage",
 			findings: append([]checks.Finding{
 				cluster.Fail(n2, "kafka", "no leader").AsOutage(),
 				cluster.Fail(n1, "mesh", "no leader").CausedBy(ping.Ref("n2")).AsOutage(),

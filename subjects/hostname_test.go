@@ -102,7 +102,7 @@ func (s loneServer) judge(t *testing.T) []checks.Finding {
 func (s loneServer) problems(t *testing.T) []checks.Finding {
 	t.Helper()
 	return xslices.Filter(s.judge(t), func(finding checks.Finding) bool {
-		return finding.Status == checks.Fail || finding.Status == checks.Warn
+		return finding.Status == checks.Fail || finding.Status == checks.Warn || finding.Marks.Guess() != nil && finding.Status == checks.Unknown
 	})
 }
 
@@ -288,14 +288,28 @@ func TestTheHostnameOutlastsAReboot(t *testing.T) {
 	assert.Contains(t, server.onlyProblem(t).Remedy.String(), "preserve_hostname: true")
 }
 
-func TestTheLineOfAGuessedNeighbourOnlyWarns(t *testing.T) {
+func TestTheLineOfAGuessedNeighbourIsUnknown(t *testing.T) {
 	server := namedServer("mail.example.com", "10.0.0.11")
 	server.hostsLines += "10.0.0.2 dc1.example.com\n10.0.0.3 dc1.example.com\nfd00::2 dc1.example.com\n"
 
 	problems := server.problems(t)
 	require.NotEmpty(t, problems)
 	for _, problem := range problems {
-		assert.Equal(t, checks.Warn, problem.Status, problem.Check.ID)
-		assert.Contains(t, problem.Remedy.String(), "--scenario single-server")
+		assert.Equal(t, checks.Unknown, problem.Status, problem.Check.ID)
+		assert.Contains(t, problem.Remedy.String(), "-i NAME,NAME")
 	}
+}
+
+func TestAHostOnALoopbackAddressDoesNotVanish(t *testing.T) {
+	server := namedServer("mail.example.com", "10.0.0.11")
+	server.hostsLines += "127.0.1.1 video.example.com video\n"
+	assert.Empty(t, server.problems(t), "it may be the former name")
+	assert.True(t, slices.ContainsFunc(server.judge(t), func(finding checks.Finding) bool {
+		return slices.Contains(finding.Notes, "video.example.com is not taken for a node, because /etc/hosts gives it a loopback address")
+	}))
+
+	server.hostsLines += "10.0.0.12 mbox.example.com mbox\n"
+	problem := server.onlyProblem(t)
+	assert.Equal(t, checks.Unknown, problem.Status)
+	assert.Equal(t, "video.example.com", problem.Target)
 }

@@ -165,7 +165,7 @@ var webmailCheck = &checks.Check{
 	Phases:     []checks.Phase{checks.Health},
 	Local:      true,
 	Components: []platform.Component{platform.ComponentProxy},
-	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, startupProbe},
+	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, loginsProbe, startupProbe},
 	Limits: []string{
 		"The check follows no redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, " +
 			"and while the mailbox is starting.",
@@ -232,14 +232,14 @@ var clientsCheck = &checks.Check{
 			maxLookupHandlers),
 		"A response from saslauthd does not show that it reaches a mailbox. Only the default class of service is read.",
 		"IMAP, submission, web logins and webmail's requests are counted apart. Server errors have the thresholds of " +
-			"mail.traffic, and also fail if they hit all accounts that have logged in before, unless those are fewer than three. " +
+			"mail.traffic, and also break the service if they hit all accounts that have logged in before, unless those are fewer than three. " +
 			"After a restart or a repair, a warning stays until a login succeeds.",
 		limits.Sentence("Refused logins count only if three accounts fail from addresses where each has succeeded, as the "+
-			"logs of the same node show. They fail the check at %s such accounts, if they are most of those that have logged in, "+
+			"logs of the same node show. They break the service at %s such accounts, if they are most of those that have logged in, "+
 			"and always at %s.",
 			streak.MinRefused, streak.ManyRefused),
 		limits.Sentence("Old passwords and a stranger's guesses look like a fault. So refusals of fewer than %s accounts may "+
-			"leave the service \"not seen\", and wrong passwords from one shared address only warn. If no login has succeeded for "+
+			"leave the service \"not seen\", and wrong passwords from one shared address at most degrade it. If no login has succeeded for "+
 			"%s, repeated refusals of %s accounts warn.",
 			logins.FewAccounts, streak.MaxSilence, streak.MinRefused),
 		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never "+
@@ -262,8 +262,8 @@ var domainsCheck = &checks.Check{
 	Title:    "The domains with users are active",
 	Headline: checks.Headline{Problem: "a mail domain is not active", Repair: "the mail domain is active again"},
 	Why: "Users cannot log in while their domain is not active, and unless it is only locked, they receive no mail. The " +
-		"check fails if no domain with users is active. Otherwise it warns only of the statuses maintenance and shutdown, " +
-		"which are meant to end. System and administrator accounts do not count as users.",
+		"check fails if no domain with users is active, and for each domain in maintenance or shutdown, because those " +
+		"statuses are meant to end. System and administrator accounts do not count as users.",
 	Manual:     "su - zextras -c 'carbonio prov -l gad -v zimbraDomainStatus'",
 	Remedy:     checks.Fixf("Find out why the domain is not active, and activate it when that reason has ended."),
 	Sources:    []platform.Source{platform.SourceMailboxRepo},
@@ -296,8 +296,7 @@ var roundTripCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
 	Wants:   testaccount.Setting,
 	Limits: []string{
-		"The check fails if a step fails, or if all messages are lost or meet a filter's error. Late mail is a warning, and so " +
-			"is an account whose first login is refused.",
+		"The check fails if a step fails, or if a message is late or lost. An account whose first login is refused is a warning.",
 		"Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port 25 are skipped.",
 		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing.",
 		"It proves neither mail from or to the Internet, nor logins through an external directory or a load balancer. " +

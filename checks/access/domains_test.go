@@ -19,7 +19,7 @@ func TestOnlyDomainsWithUsersCount(t *testing.T) {
 		accounts     accounts
 		target, want string
 	}{
-		"users in both":             {accounts{"ann@example.com": nil, "bob@example.org": nil}, "example.org", "warn degraded"},
+		"users in both":             {accounts{"ann@example.com": nil, "bob@example.org": nil}, "example.org", "fail degraded"},
 		"none in the active domain": {accounts{"spam@example.com": system, "root@example.com": admin, "bob@example.org": nil}, allDomainsTarget, "fail broken"},
 		"none at all":               {accounts{"spam@example.org": system, "root@example.org": admin}, allDomainsTarget, "skip"},
 	} {

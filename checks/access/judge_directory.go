@@ -63,7 +63,7 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 		effect := service.Degraded("the external directory of some users is unreachable")
 		switch {
 		case len(down) < len(directory.Servers):
-			effect = service.Degraded("a server of the external directory is unreachable")
+			effect = service.MayBeAffectedBy("a server of the external directory is unreachable")
 		case directory.IsDefault:
 			effect = service.Broken("the external directory that verifies passwords is unreachable")
 		}

@@ -37,7 +37,7 @@ func judgeDomains(observations checks.Observations) []checks.Finding {
 	for _, domain := range xslices.Filter(data.Inactive, inactiveDomain.isTemporary) {
 		reason := checks.Textf("the domain %s has the status %s", domain.Name, domain.Status)
 		findings = append(findings,
-			domainsCheck.Warn(basis, domain.Name, "%s, so its users cannot log in or receive mail", reason).
+			domainsCheck.Fail(basis, domain.Name, "%s, so its users cannot log in or receive mail", reason).
 				WithRemedy(domain.remedy(node)).
 				Shows(
 					userservice.IncomingMail.Degraded("%s", reason),

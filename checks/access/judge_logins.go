@@ -389,7 +389,7 @@ func (j loginsJudge) effectOf(s loginStreak, now time.Time) userservice.Effect {
 	if j.mayBeOutage(s, now) {
 		effect.IfConfirmed = effect.Evidence
 	}
-	if s.state == userservice.Degraded && s.isAboutFewAccounts() && !streak.HasOwnThreshold(j.scope) {
+	if s.state == userservice.Degraded && (s.mayBeRepaired || s.isAboutFewAccounts() && !streak.HasOwnThreshold(j.scope)) {
 		effect.State = userservice.NotSeen
 	}
 	return effect.Through(s.Component, s.node)

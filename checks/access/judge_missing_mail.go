@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
@@ -23,7 +24,7 @@ import (
 const testMailTarget = "test mail"
 
 // judgeMissingMail returns one finding for all messages that have not arrived. If others have, the fault lies on their own
-// ways. Late mail only warns, but a platform that loses each message on several ways, or whose filter defers them all, has failed.
+// ways. Late mail degrades a service. It is broken if each message on several ways is lost, or if a filter defers them all.
 func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	const evidence = "a test message has not arrived"
 	target, first := j.qualify(testMailTarget), late[0]
@@ -79,6 +80,10 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 		finding = roundTripCheck.Warn(j.result, target, "%s was accepted, but has not arrived within %s",
 			subject, amount.Period(roundtrip.MaxTransitTime))
 	}
+	if finding.Status == checks.Warn {
+		finding.Marks.Add(mark.GuessesServices)
+	}
+
 	isOfUsers := slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 })
 	if isOfUsers && !slices.ContainsFunc(effects, func(effect userservice.Effect) bool { return effect.Service == userservice.OutgoingMail }) {
 		effects = append(effects, userservice.OutgoingMail.MayBeAffectedBy(evidence))

@@ -272,7 +272,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		"a stranger meets something new":   {atHome, 12, func(l *testLogs, i int) { l.postfix(elsewhere(i+20), "zorp") }, "pass not-seen works", ""},
 		"one request fails":                {atHome, 1, requests(browser, soapPath, 500), "pass works not-seen", ""},
 		"requests fail":                    {atHome, 12, requests(browser, soapPath, 500), "fail works broken", "12 webmail requests"},
-		"they reach no mailbox, but we do": {atHome, 12, requests(browser, soapPath, 502), "warn works degraded", "HTTP 502"},
+		"they reach no mailbox, but we do": {atHome, 12, requests(browser, soapPath, 502), "warn works not-seen", "HTTP 502"},
 		"the mailbox has suspended the balancer": {
 			atHome, 12, func(l *testLogs, i int) {
 				l.request(atHome(i), browser, soapPath, 503)
@@ -546,7 +546,7 @@ func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
 }
 
 // The line is that of carbonio-mailbox 4.25.2.
-func TestASuspendedAddressOfSeveralUsersWarns(t *testing.T) {
+func TestASuspendedAddressOfSeveralUsersFails(t *testing.T) {
 	suspend := func(place func(int) loginUser, address string, ago time.Duration) *testLogs {
 		l := newTestLogs().work(place)
 		l.at = time.Now().Add(-ago)
@@ -574,7 +574,7 @@ func TestASuspendedAddressOfSeveralUsersWarns(t *testing.T) {
 		assert.Equal(t, test.want, summary, name)
 
 		isNamed := slices.ContainsFunc(checkstest.ObserveAndJudge(t, Module, singleServerScope(), server.host(t)), func(f checks.Finding) bool {
-			return f.Status == checks.Warn && strings.Contains(f.Message.String(), "suspended "+office+" after wrong passwords, and 12 accounts") &&
+			return f.Status == checks.Fail && strings.Contains(f.Message.String(), "suspended "+office+" after wrong passwords, and 12 accounts") &&
 				strings.Contains(f.Remedy.String(), "grep -wF "+office)
 		})
 		assert.Equal(t, test.want != allWork, isNamed, name)

@@ -81,7 +81,7 @@ func (d loginsData) listSuspensions() []suspension {
 
 func suspensionsTarget(node string) string { return checks.ServiceTarget("suspended addresses", node) }
 
-// judgeSuspensions returns a warning if the node's mailbox has suspended the address of several users.
+// judgeSuspensions returns a failure if the node's mailbox has suspended the address of several users.
 func judgeSuspensions(result loginsResult) []checks.Finding {
 	data, _ := result.Data()
 	suspensions := data.listSuspensions()
@@ -91,7 +91,7 @@ func judgeSuspensions(result loginsResult) []checks.Finding {
 
 	const evidence = "the mailbox has suspended their address"
 	largest := suspensions[0]
-	finding := webmailCheck.Warn(result, suspensionsTarget(result.Vantage),
+	finding := webmailCheck.Fail(result, suspensionsTarget(result.Vantage),
 		"the mailbox has suspended %s after wrong passwords, and %s use that address", largest.Address, checks.CountOf(largest.Accounts, "account")).
 		WithEvidence("last refusal", "%s ago", amount.Age(max(result.At.Sub(largest.Last), 0))).
 		WithRemedy(checks.Fixf("Correct the password on the device that sends a wrong one; the suspension then ends within %s. "+

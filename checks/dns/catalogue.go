@@ -172,8 +172,8 @@ var mxCheck = &checks.Check{
 	Title:    "The mail domain has an MX record that resolves to an address",
 	Headline: checks.Headline{Problem: "no valid MX record points here", Repair: "the MX record is valid now"},
 	Why: "Other servers deliver the domain's mail only to the hosts in its valid MX records. When run manually, " +
-		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. Before a single server is installed, the check " +
-		"warns if the preferred MX record leads neither to that server nor to the configured mail_gateway.",
+		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. The check warns if the preferred MX record " +
+		"leads neither to the platform nor to the configured mail_gateway.",
 	Manual: "host -t MX example.com\nhost -t A mail.example.com",
 	Remedy: exampleMXRemedy(exampleDomain),
 	Sources: []platform.Source{
@@ -183,7 +183,8 @@ var mxCheck = &checks.Check{
 	},
 	Probes: recordProbes,
 	Limits: []string{
-		"Whether the MX records lead to the platform is not checked for several nodes, or after the installation.",
+		"If the public address is unknown, an MX record with a name or an address that is not the platform's is skipped, because " +
+			"NAT may lead there. Before a single server is installed, a host of another domain is still a warning.",
 		"The host in mail_gateway is not contacted.",
 		splitDNSLimit,
 		privateAddressLimit,

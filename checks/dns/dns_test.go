@@ -467,6 +467,7 @@ var scenarios = map[string]scenario{
 			"in.provider.net":                   records("A 198.51.100.1"),
 			fakedns.ReverseName("198.51.100.1"): records("PTR farm7.provider.net."),
 		})),
+		want: []string{"warn dns.mx example.com"},
 	},
 	"mx_two_wrong": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
@@ -590,6 +591,7 @@ func TestScenarios(t *testing.T) {
 
 			bubble.Run(t, func(t *testing.T) {
 				scope := healthyScope()
+				scope.Settings["public_address"] = "203.0.113.124"
 				if test.change != nil {
 					test.change(&scope)
 				}

@@ -151,8 +151,6 @@ func (v probingNode) unanimousAnswer(
 	switch {
 	case len(conclusive) == 0:
 		finding = v.unansweredFinding(check, target, dnsQuestion{recordType, name}, "the "+recordType+" record of "+name)
-		// Releases up to 0.3.0 skipped the public name without an inventory, so their waivers name only the cause.
-		finding.IsSymptom = check == webmailNameCheck
 		if len(replies) > 0 {
 			finding = finding.Got("%s", formatReplies(replies))
 		}
@@ -221,10 +219,7 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 	}
 
 	valid := mxCheck.Pass(basis, domain, "mail for %s goes to %s", domain, checks.JoinTexts(messages, ", ")).Got("%s", records)
-	if v.isBeforeServerInstallation() {
-		return v.judgeDestination(domain, answer, basis, valid)
-	}
-	return v.withMailEntrance(valid, domain, answer)
+	return v.judgeDestination(domain, answer, basis, valid)
 }
 
 const notInInternalZoneReason = "the internal zone of %s has no %s record, and public DNS was not seen"

@@ -53,10 +53,7 @@ func (v probingNode) judgeForwardLookup(
 	mayHaveTwoAddresses := xslices.All(replies, resolverReply.hasValues) && v.mayHaveTwoOwnAddresses(node)
 	switch {
 	case isRouteBroken && (mayHaveTwoAddresses || v.hasTwoOwnAddresses(node)):
-		// Releases up to 0.8.0 failed dns.hosts-agree for these addresses.
-		finding = judgeBrokenRoute(node, brokenRoute)
-		finding.Marks.AddFormerName(mark.Name{Check: hostsFileAgreementCheck.ID, Target: node.Name})
-		return finding
+		return judgeBrokenRoute(node, brokenRoute)
 	case len(wrong) > 0 && mayHaveTwoAddresses:
 		return v.warnOfUnseenAddresses(node, replies, basis)
 	case len(wrong) > 0 && v.looksTranslated(node, wrong):

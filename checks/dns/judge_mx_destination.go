@@ -1,15 +1,15 @@
 package dns
 
-// This file judges whether the MX records lead to a single server, and whether SPF allows its address.
+// This file judges whether the MX records lead to the platform, and whether SPF allows a single server's address.
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -32,17 +32,18 @@ func preferredExchangers(mxValues []string) []string {
 	return xslices.Map(xslices.Filter(mxValues, func(value string) bool { return preference(value) == lowest }), hostnameOfMXValue)
 }
 
-// judgeDestination takes the finding that the MX records of domain are valid. It returns a warning in its place if they
-// do not lead to the single server or its gateway.
+// judgeDestination takes the finding that the MX records of domain are valid, and returns it only if they lead to the
+// platform or its gateway. Otherwise it returns a warning, or a skip if the platform may be behind any address.
 func (v probingNode) judgeDestination(domain string, answer dnsAnswer, basis checks.Provenance, valid checks.Finding) checks.Finding {
+	const maxListed = 2
 	preferred := preferredExchangers(answer.valuesForFollowUps())
-	isGateway := func(name string) bool { return isInDomain(name, v.setup.stated.Gateway) }
-	mayBeBehindNAT := func(name string) bool {
-		return v.incomingAddress() == "" && isInDomain(name, domain) && !v.resolvesOnlyPrivately(name)
+	listed := english.ListUpTo(preferred, maxListed)
+
+	here := "this platform"
+	if v.setup.server != nil {
+		here = "this server"
 	}
 
-	const maxListed = 2
-	listed := english.ListUpTo(preferred, maxListed)
 	switch {
 	case v.usesPublicResolvers() && xslices.All(preferred, v.resolvesOnlyPrivately):
 		return mxCheck.Warn(basis, domain, "mail for %s goes to %s, which has only a private address in public DNS", domain, listed).
@@ -50,24 +51,58 @@ func (v probingNode) judgeDestination(domain string, answer dnsAnswer, basis che
 			WithRemedy(checks.Fixf("On the DNS server, put the public address into the A record of %s.", preferred[0]).
 				Then(verifyRemedy("A", preferred[0])))
 
-	case slices.ContainsFunc(preferred, v.resolvesToServer), slices.ContainsFunc(preferred, isGateway):
-		return valid
+	case slices.ContainsFunc(preferred, v.leadsToPlatform):
+		return v.withMailEntrance(valid, domain, answer)
 
-	case slices.ContainsFunc(preferred, mayBeBehindNAT):
-		// In these cases, another note or dns.forward describes what is not known.
-		if v.seesInternalZone(domain) || slices.ContainsFunc(preferred, v.setup.isServer) {
-			return valid
+	case v.incomingAddress() == "" && !v.isMigration(preferred, domain):
+		skip := mxCheck.Skip(basis, domain, "whether %s leads to %s is unknown, because public_address is not set", listed, here)
+		if v.isProbingNodeInstalled() { // Before the installation, the report names every skipped essential.
+			skip.Marks.SetReminder(mark.Reminder{Name: "whether the MX records lead here", Reason: "needs public_address or mail_gateway"})
 		}
-		return withNote(valid, fmt.Sprintf("whether %s leads to this server was not checked, because public_address is not set", listed))
+		return skip
 	}
 
-	finding := mxCheck.Warn(basis, domain, "mail for %s goes to %s, not to this server", domain, listed).
+	finding := mxCheck.Warn(basis, domain, "mail for %s goes to %s, not to %s", domain, listed, here).
 		Got("%s", v.describeExchangers(preferred)).
 		WithRemedy(v.redirectMailRemedy(domain, preferred[0]))
 	if slices.ContainsFunc(preferred, v.setup.isServer) {
 		finding = asConsequenceOf(finding, forwardLookupCheck.Ref(v.setup.server.Name))
 	}
 	return v.withHowToNameRoles(finding)
+}
+
+// leadsToPlatform reports whether a mail exchanger is the gateway, the load balancer or a node, or has an address of the
+// platform.
+func (v probingNode) leadsToPlatform(exchanger string) bool {
+	_, isNode := v.topology.Node(exchanger)
+
+	switch {
+	case isInDomain(exchanger, v.setup.stated.Gateway), strings.EqualFold(exchanger, v.setup.balancer.MTA):
+		return true
+	case v.setup.server != nil:
+		return v.resolvesToServer(exchanger) || v.setup.isServer(exchanger) && v.incomingAddress() == ""
+	}
+	return isNode || slices.ContainsFunc(v.addressesInDNS(exchanger), v.isPlatformAddress)
+}
+
+// isPlatformAddress reports whether the address leads to a platform of several nodes. That of the public name does, once
+// the platform is in use, unless the user has stated another. Before, it may still be the old provider's.
+func (v probingNode) isPlatformAddress(address string) bool {
+	if address == v.incomingAddress() || slices.Contains(v.setup.senders, address) || v.nodesAt([]string{address}) != nil {
+		return true
+	}
+
+	isContradicted := v.incomingAddress() != "" && isPublicAddress(address)
+	return v.isProbingNodeInstalled() && !isContradicted && slices.Contains(v.addressesInDNS(v.setup.publicName.Value), address)
+}
+
+func (v probingNode) isProbingNodeInstalled() bool { return v.isInstalled[strings.ToLower(v.Vantage)] }
+
+// isMigration reports whether the mail of a server that is not installed yet goes to hosts that NAT cannot explain: those
+// of another domain, or of the local network.
+func (v probingNode) isMigration(exchangers []string, domain string) bool {
+	isOtherHost := func(name string) bool { return !isInDomain(name, domain) || v.resolvesOnlyPrivately(name) }
+	return v.isBeforeServerInstallation() && xslices.All(exchangers, isOtherHost)
 }
 
 func (v probingNode) describeExchangers(names []string) multiline.Text {
@@ -77,7 +112,7 @@ func (v probingNode) describeExchangers(names []string) multiline.Text {
 
 // redirectMailRemedy returns the remedy for MX records that lead to another host, with the usual reasons for that.
 func (v probingNode) redirectMailRemedy(domain, exchanger string) checks.Remedy {
-	if strings.EqualFold(exchanger, v.setup.mailHostname()) {
+	if v.setup.server != nil && strings.EqualFold(exchanger, v.setup.mailHostname()) {
 		return v.serverRecordRemedy(exchanger)
 	}
 

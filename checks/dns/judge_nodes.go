@@ -68,28 +68,23 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		if !forwardIsExact || !j.tally.CountPasses(forwardLookupCheck, dnsBasis, 1) {
 			replies, basis := v.repliesTo("A", node.Name)
 			missingA.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
-			findings = append(findings, v.inViewOfSingleServer(node, j.deferToNameQuestion(node, v.judgeForwardLookup(node, replies, basis))))
+			findings = append(findings, j.inViewOfSingleServer(v, node, j.deferToNameQuestion(node, v.judgeForwardLookup(node, replies, basis))))
 		}
 
 		bothAreExact := forwardIsExact && slices.Equal(hostsFile[want.name], []string{want.address})
 		if !bothAreExact || !j.tally.CountPasses(hostsFileAgreementCheck, dnsAndHostsBasis, 1) {
-			findings = append(findings, v.inViewOfSingleServer(node, v.judgeHostsAgreement(node)))
+			findings = append(findings, j.inViewOfSingleServer(v, node, v.judgeHostsAgreement(node)))
 		}
 
 		reverseIsExact := forwardIsExact && v.setup.server == nil && v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
 		if !reverseIsExact || !j.tally.CountPasses(reverseLookupCheck, dnsBasis, 1) {
 			finding := v.judgeNodePTR(node, platformNames)
-			switch {
-			case v.publicAddressBesidePrivate(node).IsValid() && !v.setup.isOnlyServer(node.Name):
-				finding = keepWaiversOfPrivateAddress(finding)
-			case finding.Status != checks.Skip && !xnetip.IsPublic(node.Address):
+			hasPublicAddress := xnetip.IsPublic(node.Address) || v.publicAddressBesidePrivate(node).IsValid() && !v.setup.isOnlyServer(node.Name)
+			if finding.Status != checks.Skip && !hasPublicAddress {
 				replies, _ := v.repliesTo("PTR", want.address)
 				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
 			}
-			if !v.setup.isServer(node.Name) {
-				finding = v.asNeighbourWarning(finding)
-			}
-			findings = append(findings, j.deferToNameQuestion(node, finding))
+			findings = append(findings, soleserver.AboutNode(j.scope, node.Name, j.deferToNameQuestion(node, finding)))
 		}
 	}
 
@@ -105,25 +100,11 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 }
 
 // inViewOfSingleServer returns a finding about a node's name, adapted to a platform that is or may be a single server.
-func (v probingNode) inViewOfSingleServer(node platform.Node, finding checks.Finding) checks.Finding {
+func (j *nodeRecordsJudge) inViewOfSingleServer(v probingNode, node platform.Node, finding checks.Finding) checks.Finding {
 	if v.setup.isServer(node.Name) {
 		return v.withServerNameCauses(finding)
 	}
-	if v.setup.server != nil {
-		if _, isSwapped := v.findSwappedNode(node); isSwapped {
-			return finding // That is a mistake, whatever the two hosts are for.
-		}
-	}
-	return v.asNeighbourWarning(finding)
-}
-
-// asNeighbourWarning returns a finding about another node than the probing one. If that node is only a line in
-// /etc/hosts, it may be no part of the platform, so its problem is only a warning.
-func (v probingNode) asNeighbourWarning(finding checks.Finding) checks.Finding {
-	if v.setup.server == nil {
-		return finding
-	}
-	return soleserver.AsWarning(v.setup.server.scope, finding)
+	return soleserver.AboutNode(j.scope, node.Name, finding)
 }
 
 // deferToNameQuestion returns the finding about a node's record. If the node's name may be a typo, the remedy asks for
@@ -182,8 +163,6 @@ type missingZoneRecords struct {
 	nodeIndexes map[int]bool
 	// hasFailure is set if at least one of the findings about the missing records is a failure rather than a warning.
 	hasFailure bool
-	// mayBeSingleServer is set if the other nodes are only lines in /etc/hosts.
-	mayBeSingleServer bool
 }
 
 // findingTarget returns the name under which the missing records are reported together, such as "nodes at 10.0.0.2
@@ -206,12 +185,11 @@ func (j *nodeRecordsJudge) groupIfMostNodesLackRecord(
 
 	resolvers := v.effectiveResolvers()
 	gap := j.findOrAddZoneGap(&missingZoneRecords{
-		check:             findings[missing[0].findingIndex].Check,
-		servers:           strings.Join(cluster.NodeNames(resolvers), ", "),
-		failureReason:     reason,
-		basis:             checks.Combine(resolvers...),
-		nodeIndexes:       map[int]bool{},
-		mayBeSingleServer: v.setup.server != nil,
+		check:         findings[missing[0].findingIndex].Check,
+		servers:       strings.Join(cluster.NodeNames(resolvers), ", "),
+		failureReason: reason,
+		basis:         checks.Combine(resolvers...),
+		nodeIndexes:   map[int]bool{},
 	})
 	gap.basis = checks.Combine(gap.basis, checks.Combine(v.Members...))
 
@@ -281,8 +259,8 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 		if len(records) > 0 {
 			remedy = remedy.Run("%s", shell.Lines(records...)).AsText()
 		}
-		if gap.mayBeSingleServer {
-			remedy = remedy.Then(soleserver.HowToNameRoles(j.scope))
+		if soleserver.AreNodesGuessed(j.scope) {
+			remedy = remedy.Then(soleserver.HowToNameNodes)
 		}
 		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}

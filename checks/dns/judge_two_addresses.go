@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -71,14 +70,4 @@ func (v probingNode) warnOfUnseenAddresses(node platform.Node, replies []resolve
 		Want("only addresses that the node has").
 		WithRemedy(checks.Fixf(`Nothing is wrong if each node has both of its addresses, as this one does. To verify that, ` +
 			`check all nodes together with "carbonio-check fleet".`))
-}
-
-// keepWaiversOfPrivateAddress returns the finding on a node's PTR record with the marks that earlier waivers need. Releases up
-// to 0.8.0 warned of the private address instead, and named the warnings of several nodes after their resolvers.
-func keepWaiversOfPrivateAddress(finding checks.Finding) checks.Finding {
-	finding.Marks.Add(mark.HasTransientTargets)
-	if finding.Status == checks.Fail {
-		finding.Marks.Add(mark.WasWarning)
-	}
-	return finding
 }

@@ -38,6 +38,8 @@ type mailSetup struct {
 	domain, publicName, publicAddress premise.Premise
 	// senders are the source addresses of outgoing mail from the setting mail_addresses.
 	senders []string
+	// balancer holds the names from the setting loadbalancer.
+	balancer platform.PublicNames
 	// server is nil unless the platform is a single server, or may be one.
 	server *singleServer
 }
@@ -88,6 +90,7 @@ func newMailSetup(scope checks.Scope, stated mailsetup.Statement) mailSetup {
 		server:   findSingleServer(scope),
 	}
 
+	s.balancer, _ = scope.Settings["loadbalancer"].(platform.PublicNames)
 	s.domain = s.chooseDomain()
 	s.publicName = s.choosePublicName()
 	s.publicAddress = s.choosePublicAddress()

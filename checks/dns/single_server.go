@@ -62,7 +62,7 @@ func (v probingNode) serverInterfaces() []string { return v.conf.InterfaceAddres
 // The setting mail_addresses does not count, because mail may leave from another address than it arrives at.
 func (v probingNode) incomingAddress() string {
 	address := v.setup.stated.PublicAddress
-	if !isIPv4Address(address) {
+	if !isIPv4Address(address) && v.setup.server != nil {
 		address = v.inferPublicAddress().Value
 	}
 	return address

@@ -394,6 +394,16 @@ var serverCases = map[string]serverCase{
 	},
 	"the MX points elsewhere after the installation": {
 		isInstalled: true, changes: fakedns.Zone{"MX acme.net": records("MX 10 mx.filter.org.")},
+		problems: []string{"warn dns.mx acme.net"},
+	},
+	"the MX points to the gateway after the installation": {
+		isInstalled: true, changes: fakedns.Zone{"MX acme.net": records("MX 10 mx.filter.org.")},
+		settings: checks.Settings{"mail_gateway": "filter.org"},
+		shows:    []string{"pass dns.mx [acme.net]"},
+	},
+	"the MX points elsewhere after the installation, and the public address is unknown": {
+		isInstalled: true, shape: splitDNS, changes: fakedns.Zone{"MX acme.net": records("MX 10 mx.filter.org.")},
+		shows: []string{"skip dns.mx [acme.net]"},
 	},
 	"SPF does not allow this server": {
 		shape: behindNAT, changes: fakedns.Zone{"TXT acme.net": records(`TXT "v=spf1 ip4:192.0.2.1 -all"`)},
@@ -517,7 +527,7 @@ var serverCases = map[string]serverCase{
 	"an internal hostname with a stated domain": {
 		hostname: "mail.acme.lan", shape: behindNAT, changes: fakedns.Zone{"mail.acme.lan": records("A " + privateAddress)},
 		settings: checks.Settings{"mail_domain": "acme.net"},
-		shows:    []string{"pass dns.mx [acme.net]", "note: whether mail.acme.net leads to this server"},
+		shows:    []string{"skip dns.mx [acme.net]", "whether mail.acme.net leads to this server is unknown"},
 	},
 	"a short hostname with the provider's PTR": {
 		hostname: "ubuntu-fsn1", changes: fakedns.Zone{publicPTR: records("PTR static-10.provider.org.")},
@@ -551,8 +561,8 @@ var serverCases = map[string]serverCase{
 	},
 	"a neighbour that is not in DNS": {
 		hasNoStub: true, moreHosts: "10.0.0.5 old.acme.net\n",
-		problems: []string{"warn dns.forward old.acme.net", "warn dns.reverse old.acme.net"},
-		shows:    []string{"--scenario single-server"},
+		problems: []string{"unknown dns.forward old.acme.net", "warn dns.reverse old.acme.net"},
+		shows:    []string{"-i NAME,NAME"},
 	},
 	"a node of a stated platform that is not in DNS": {
 		hasNoStub: true, moreHosts: "10.0.0.5 mbox1.acme.net\n", settings: checks.Settings{"scenario": "multi-server"},

@@ -178,14 +178,3 @@ func TestPTRRecordsShowSwappedPeersToOneNode(t *testing.T) {
 	problems := listProblems(swapped.judge(t, "inventory"))
 	assert.Subset(t, problems, []string{"fail dns.forward mbox.acme.net", "fail dns.forward video.acme.net"})
 }
-
-func TestWaiversForTwoAddressesDoNotBecomeStale(t *testing.T) {
-	var until checks.Date
-	require.NoError(t, until.UnmarshalText([]byte("2099-01-01")))
-	waivers := []checks.Waiver{
-		{Check: "dns.hosts-agree", Target: "mbox.acme.net", Accept: checks.Fail, Reason: "two interfaces", Until: until},
-		{Check: "dns.reverse", Target: "nodes at 10.0.0.53", Accept: checks.Warn, Reason: "private addresses", Until: until},
-	}
-
-	assert.Empty(t, listProblems(hosterCase{settings: checks.Settings{"waivers": waivers}}.judge(t, "names")))
-}

@@ -151,7 +151,7 @@ func (f nodeHostsFile) isOwningNode(name string) bool { return strings.EqualFold
 func (f nodeHostsFile) judgeSingleFileChecks() []checks.Finding {
 	return slices.Concat(
 		f.judgeSyntax(),
-		[]checks.Finding{f.judgeLocalhost(), f.withOwnAddress(f.judgeOwnHostname())},
+		[]checks.Finding{f.judgeLocalhost(), f.withHostsOnLoopback(f.withOwnAddress(f.judgeOwnHostname()))},
 		f.judgeDuplicates(),
 		f.judgeIPv6(),
 	)

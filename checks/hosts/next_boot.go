@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/fault"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -21,11 +19,13 @@ var (
 	computedLinePattern = lazyregexp.New(`(?m)\{%|^[ \t]*(\{\{|\$)`)
 )
 
-// bootDamage holds the checks of the needed lines that will fail after the next boot.
+// bootDamage describes the needed lines that will fail after the next boot.
 type bootDamage struct {
-	refs []checks.FindingRef
-	// isNew is set if the first of them does not fail yet. The list then has no others.
-	isNew bool
+	fails bool
+	// newFailure is the ID of the first check that will fail and does not yet, or "".
+	newFailure string
+	// isGuess is set if only the lines of guessed nodes will fail.
+	isGuess bool
 }
 
 // predictDamage returns what cloud-init is known to break on a node that is not installed yet. lost names the nodes whose
@@ -53,13 +53,16 @@ func (r bootRewriteConfig) predictDamage(file nodeHostsFile, lost []string) boot
 
 	var damage bootDamage
 	for _, judge := range judges {
-		switch after := judge(rebooted); {
-		case after.Status != checks.Fail:
-		case judge(file).Status != checks.Fail:
-			return bootDamage{refs: []checks.FindingRef{fault.RefOf(&after)}, isNew: true}
-		default:
-			damage.refs = append(damage.refs, fault.RefOf(&after))
+		after := judge(rebooted)
+		if after.Status != checks.Fail {
+			continue
 		}
+
+		if damage.newFailure == "" && judge(file).Status != checks.Fail {
+			damage.newFailure = after.Check.ID
+		}
+		damage.isGuess = after.Marks.Guess() != nil && (damage.isGuess || !damage.fails)
+		damage.fails = true
 	}
 	return damage
 }
@@ -106,18 +109,4 @@ func (f nodeHostsFile) hasOtherNameOnLoopback() bool {
 		name := strings.ToLower(platform.ShortHostname(line.Names[0]))
 		return !strings.Contains(name, "localhost") && !strings.EqualFold(name, platform.ShortHostname(f.Vantage))
 	})
-}
-
-// keepWaivers returns the finding with the marks that keep older waivers working. It was a warning up to release 0.8.0, and
-// whoever has accepted a wrong line has accepted that it comes back.
-func (d bootDamage) keepWaivers(finding checks.Finding) checks.Finding {
-	if len(d.refs) > 0 {
-		finding.Marks.Add(mark.WasWarning)
-	}
-	if !d.isNew {
-		for _, ref := range d.refs {
-			finding.Marks.AddFormerName(mark.Name{Check: ref.Check(), Target: ref.Target()})
-		}
-	}
-	return finding
 }

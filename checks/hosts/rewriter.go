@@ -7,6 +7,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/proxmox"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -116,7 +118,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	file := fleet.files[i]
 	lost := rewriter.nodesLostAtBoot(file)
 	damage := rewriter.predictDamage(file, lost)
-	report := chooseFailOrWarn(rewrittenAtBootCheck, len(damage.refs) > 0)
+	report := chooseFailOrWarn(rewrittenAtBootCheck, damage.fails)
 
 	var finding checks.Finding
 	_, needsNewName := file.findWrongName()
@@ -128,11 +130,16 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	case len(lost) > 0:
 		finding = report(result, hostsPath,
 			"cloud-init overwrites /etc/hosts at every boot, and its template has no correct entry for %s", listInSentence(lost))
-	case damage.isNew:
+	case damage.newFailure != "":
 		finding = report(result, hostsPath,
-			"cloud-init overwrites /etc/hosts at every boot, and its template would fail %s", damage.refs[0].Check())
+			"cloud-init overwrites /etc/hosts at every boot, and its template would fail %s", damage.newFailure)
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}
-	return damage.keepWaivers(finding).Want("no changes to /etc/hosts by cloud-init").WithRemedy(rewriter.stopRewritingRemedy())
+
+	finding = finding.Want("no changes to /etc/hosts by cloud-init").WithRemedy(rewriter.stopRewritingRemedy())
+	if damage.isGuess {
+		return soleserver.AsGuess(finding, mark.Guess{}, soleserver.HowToNameNodes)
+	}
+	return finding
 }

@@ -57,26 +57,37 @@ func (f nodeHostsFile) isSelfNamed(node string) bool {
 	return f.scope.Topology.Assumed != "" && f.isOwningNode(node) && f.isOwningNode(f.Hostname)
 }
 
-// lacksAllOtherNodes reports whether --role or --scenario shows that there must be other nodes, and the file names none.
+// withHostsOnLoopback returns the finding with a note for each host that is not taken for a node because of its address.
+func (f nodeHostsFile) withHostsOnLoopback(finding checks.Finding) checks.Finding {
+	topology := f.scope.Topology
+	if topology.Assumed == "" || topology.Discovery != nil || len(topology.Nodes) > 1 || checks.ScenarioSetting.Value(f.scope) != "" {
+		return finding
+	}
+
+	for _, name := range platform.HostsOnLoopback(f.Vantage, platform.ParseHosts(f.Text)) {
+		finding.Notes = append(slices.Clip(finding.Notes), name+" is not taken for a node, because /etc/hosts gives it a loopback address")
+	}
+	return finding
+}
+
+// lacksAllOtherNodes reports whether --role or --scenario shows that there must be other nodes, and none is known.
 // Without a domain in the hostname, no line could have been recognized as a node's.
 func (f nodeHostsFile) lacksAllOtherNodes() bool {
 	topology := f.scope.Topology
-	hasNoOtherSource := topology.InventoryOrList() == nil && topology.Discovery == nil && f.scope.Vantage(f.Vantage).Phase == checks.Preinstall
+	hasOtherSource := topology.Inventory != nil || topology.Discovery != nil || f.scope.Vantage(f.Vantage).Phase != checks.Preinstall
 
-	return (hasNoOtherSource || soleserver.IsListFromHostsFile(f.scope)) &&
-		len(topology.Nodes) == 1 && !f.scope.IsSingleServer() && platform.IsValidFQDN(f.Vantage)
+	return !hasOtherSource && len(topology.Nodes) == 1 && !f.scope.IsSingleServer() && platform.IsValidFQDN(f.Vantage)
 }
 
-// judgeLackOfOtherNodes fails only with --role, which takes the hosts of the domain for the list of nodes. A scenario alone leaves
-// open that the others are in another domain.
 func (f nodeHostsFile) judgeLackOfOtherNodes() checks.Finding {
-	verdict := nodeEntriesCheck.Warn
-	if soleserver.IsListFromHostsFile(f.scope) {
-		verdict = nodeEntriesCheck.Fail
+	const target = "other nodes"
+	if f.scope.Topology.Assumed == "" {
+		return nodeEntriesCheck.Fail(f, target, "-i lists only this node, although the platform has several").
+			WithRemedy(checks.Fixf("List all nodes with -i NAME,NAME."))
 	}
 
 	_, domain, _ := strings.Cut(f.Vantage, ".")
-	return verdict(f, "other nodes", "%s has no other host of %s, although the platform has several nodes", hostsPath, domain).
+	return nodeEntriesCheck.Fail(f, target, "%s has no other host of %s, although the platform has several nodes", hostsPath, domain).
 		Want("a line for each node").
 		WithRemedy(checks.Fixf("Add a line with the address, the full name and the short name of each other node to /etc/hosts. " +
 			"If they are in another domain, list all nodes with -i NAME,NAME.")).
@@ -84,20 +95,10 @@ func (f nodeHostsFile) judgeLackOfOtherNodes() checks.Finding {
 }
 
 // softenForNeighbour returns the finding about the line of another host. If only /etc/hosts suggests that this host is a
-// node, its line is not edited. The finding is then at most a warning, unless --role states that there are other nodes.
+// node, its line is not edited, and a problem may be a guess.
 func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) checks.Finding {
-	areNodesGuessed := f.scope.Topology.Assumed != "" && checks.ScenarioSetting.Value(f.scope) == "" && soleserver.MayBe(f.scope, f.Vantage)
-	isListed := soleserver.IsListFromHostsFile(f.scope)
-	if !areNodesGuessed && !isListed {
-		return finding
+	if soleserver.IsGuessedNode(f.scope, name) {
+		f.dropCorrection(finding)
 	}
-	if _, wasProbed := f.interfaceAddresses[strings.ToLower(name)]; wasProbed || !f.isNodeName(name) {
-		return finding
-	}
-
-	f.dropCorrection(finding)
-	if isListed {
-		return finding
-	}
-	return soleserver.AsWarning(f.scope, finding)
+	return soleserver.AboutNode(f.scope, name, finding)
 }

@@ -15,6 +15,8 @@ const minFreeBytes = 20 << 20
 func (c clusterState) judgeSpace(broker brokerState) checks.Finding {
 	node := broker.Node()
 	switch {
+	case !broker.hasResponded() && broker.ProbeError().Code == checks.CodeInterrupted:
+		return spaceCheck.UnknownFromProbe(broker, node)
 	case !broker.hasResponded() && broker.runsKafka():
 		return spaceCheck.Skip(broker, node, "the broker on %s %s, so its free disk space is unknown", node, broker.describeProblem())
 	case !broker.hasResponded():

@@ -4,7 +4,6 @@ package mail
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -292,16 +291,12 @@ func (j trafficJudge) describeRefusingProvider(failures failureStreak) mailProbl
 		text = checks.Textf("%s for %s", text, failures.Domain)
 	}
 
-	return mailProblem{
-		key:     failures.Hop.Provider(),
-		text:    text,
-		remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason),
-		effects: outgoingMail.degraded(j.describeRefusingProviders()),
-	}
+	problem := mailProblem{key: failures.Hop.Provider(), text: text, remedy: refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason)}
+	return problem.amongProviders(j.countRefusingProviders())
 }
 
-// describeRefusingProviders returns how many providers refuse mail. Some may have refused too little for an entry of their own.
-func (j trafficJudge) describeRefusingProviders() string {
+// countRefusingProviders returns how many providers refuse mail. Some may have refused too little for an entry of their own.
+func (j trafficJudge) countRefusingProviders() int {
 	var withEntry, sinceSuccess int
 	for _, failures := range j.streaks {
 		switch {
@@ -311,13 +306,14 @@ func (j trafficJudge) describeRefusingProviders() string {
 			sinceSuccess = failures.Providers
 		}
 	}
+	return max(withEntry, sinceSuccess)
+}
 
-	switch count := max(withEntry, sinceSuccess); {
-	case count <= 1:
-		return "one provider refuses mail"
-	case count == withEntry && count >= postfixlog.MaxListedProviders:
-		return fmt.Sprintf("at least %d providers refuse mail", count)
-	default:
-		return fmt.Sprintf("%d providers refuse mail", count)
+// amongProviders returns the problem of one of so many providers that refuse or defer mail. One provider has its own rules
+// and faults, so it shows nothing about outgoing mail.
+func (p mailProblem) amongProviders(count int) mailProblem {
+	if p.isOfOneProvider = count <= 1; !p.isOfOneProvider {
+		p.effects = outgoingMail.degraded("several providers take no mail")
 	}
+	return p
 }

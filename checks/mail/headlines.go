@@ -15,6 +15,10 @@ func (p mailProblem) withHeadline(finding checks.Finding) checks.Finding {
 		return headline.Mark(finding, p.summary, "mail is delivered again")
 	}
 
+	if p.isOfOneProvider {
+		return headline.Mark(finding, "one provider takes no mail", "that provider takes mail again")
+	}
+
 	// The worst effect decides.
 	for _, state := range []userservice.State{userservice.Broken, userservice.Degraded} {
 		harms := func(service userservice.Service) bool {

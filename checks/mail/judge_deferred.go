@@ -4,7 +4,6 @@ package mail
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -349,6 +348,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		return problem, true
 	case hasManyFailures, unlogged != userservice.NotSeen && logged.key == "", q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
 		// Without the details of the log, the hop may have been restarted or repaired since.
+		problem.effects = xslices.Map(problem.effects, userservice.Effect.InDoubt)
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.isFromLatestAttempts = true
 		problem.text = checks.Textf("%s has deferred mail, and %s (%s)",
@@ -419,23 +419,19 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 	})
 	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
 
-	evidence := "one provider defers mail"
-	if providers := xslices.SortedUnique(xslices.Map(groups, func(group deferralGroup) string { return group.Hop.Provider() })); len(providers) > 1 {
-		evidence = fmt.Sprintf("%d providers defer mail", len(providers))
-	}
+	providers := xslices.SortedUnique(xslices.Map(groups, func(group deferralGroup) string { return group.Hop.Provider() }))
 
 	return xslices.Map(groups[:min(len(groups), postfixlog.MaxListedProviders)], func(group deferralGroup) mailProblem {
 		return mailProblem{
 			key:          group.Hop.Provider(),
 			status:       checks.Warn,
-			effects:      outgoingMail.degraded(evidence),
 			forbidsFlush: true,
 			text: checks.Textf("the servers for %s are deferring mail with status %s, and %s",
 				group.Hop.Provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+
 				"Do not flush the queue, because that prolongs throttling.").
 				InspectHere("grep status=deferred %s | tail", programs.MailLog),
-		}
+		}.amongProviders(len(providers))
 	})
 }
 

@@ -59,9 +59,6 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], c
 			if finding.Status != checks.Pass {
 				finding = finding.CausedBy(nodeUnitsRef(node))
 				finding.Units = []string{unit}
-				if filter.port() == originatingFilterPort {
-					finding.Marks.Add(mark.CountsAsSymptom)
-				}
 			}
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
 		}

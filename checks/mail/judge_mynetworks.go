@@ -71,7 +71,6 @@ func judgeTrustedClients(basis checks.ProbeResult[postfixlog.Site, mynetworksDat
 	if len(refused) > 0 {
 		finding = asRefusalOfWebmail(finding).Shows(outgoingMail.notSeenAt(mta, "webmail cannot send")...)
 		finding = headline.Mark(finding, "webmail cannot send mail", "webmail can send mail again")
-		finding.Marks.Add(mark.WasWarning)
 	} else if isMissing && len(problems) == 1 {
 		finding = finding.CausedBy(fault.DistrustsOwnNode.On(mta).Ref())
 		finding.MayBeConsequence = true

@@ -145,7 +145,7 @@ func (q queueJudge) report(result checks.ProbeResult[postfixlog.Site, queueData]
 	for _, problem := range problems {
 		finding = finding.CausedBy(problem.causes...)
 	}
-	finding.MayBeConsequence = finding.Status == checks.Warn && finding.Marks.Has(mark.CountsAsSymptom)
+	finding.MayBeConsequence = finding.Status == checks.Warn && finding.IsSymptom
 
 	if q.isPartial {
 		finding = finding.WithEvidence("listing", "%s", q.describeCut(result.ProbeError()))

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// judgeShare returns a warning, which lasts until the share has fallen.
+// judgeShare returns a problem that lasts until the share has fallen.
 func (j trafficJudge) judgeShare(failures failureStreak) mailProblem {
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
@@ -23,7 +23,7 @@ func (j trafficJudge) judgeShare(failures failureStreak) mailProblem {
 
 	share := checks.Amount(fmt.Sprintf("%d of the last %d messages", failures.Attempts, failures.OutOf))
 	problem.text = checks.Textf("%s %s failed (%s)", share, failures.describeRoute(), quoteReason(failures.Typical()))
-	problem.remedy = problem.remedy.Then(checks.Fixf("After a repair, this warning ends within %d messages.", streak.ShareWindow))
+	problem.remedy = problem.remedy.Then(checks.Fixf("After a repair, this problem ends within %d messages.", streak.ShareWindow))
 	problem.effects = xslices.Map(problem.effects, func(effect userservice.Effect) userservice.Effect {
 		return effect.Service.Degraded("a part of the mail fails")
 	})

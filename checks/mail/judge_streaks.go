@@ -274,7 +274,7 @@ func (j trafficJudge) failsByCounts(failures failureStreak) bool {
 		failures.Subjects >= streak.RepeatedFailures.Default && failures.People >= bouncedRecipientsSetting.Value(j.scope)
 }
 
-// weaken returns what a problem that is no failure shows in place of an outage.
+// weaken returns what a problem shows if it proves no outage. While users are affected, the diagnosis still makes it a failure.
 func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem, failures failureStreak) userservice.Effect {
 	switch {
 	case j.isAboutOneMailbox(failures):
@@ -283,10 +283,14 @@ func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem, fai
 			doubt.IfConfirmed = effect.Evidence
 		}
 		return doubt
-	case effect.State != userservice.Broken:
-		return effect
 	case problem.status == checks.Skip:
 		return effect.Service.NotSeen("the latest attempts failed, and a restart has followed").Through(platform.ComponentMTA, j.mta)
+	case problem.mayBeRepaired, j.mayWait(failures):
+		return effect.Service.NotSeen("the latest attempts failed, but the next may succeed").Through(platform.ComponentMTA, j.mta)
+	case j.mayBeOnlySpam(failures):
+		return effect.InDoubt()
+	case effect.State != userservice.Broken:
+		return effect
 	case failures.IsRetestLeftOut:
 		return effect.Service.NotSeen("the latest attempts failed; run carbonio-check mail").Through(platform.ComponentMTA, j.mta)
 	}
@@ -296,6 +300,13 @@ func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem, fai
 		weakened.IfConfirmed = effect.Evidence
 	}
 	return weakened
+}
+
+// mayBeOnlySpam reports whether Postfix has refused only strangers, for so long that no sender is known. A server that nobody
+// uses looks the same, and strangers must not be able to fail a run.
+func (j trafficJudge) mayBeOnlySpam(failures failureStreak) bool {
+	isOfStrangers := failures.Route == postfixlog.RouteFromOutside && failures.Known == 0 && failures.Errors().Attempts == 0
+	return isOfStrangers && j.now.Sub(failures.LastSuccess) >= streak.MaxSilence
 }
 
 func (j trafficJudge) gracePeriod() time.Duration {
@@ -347,7 +358,7 @@ func isSet(scope checks.Scope, setting *ageSetting) bool {
 }
 
 // affectsOnlySomeDomains reports whether mail for some hosted domains finds no mailstore, while other mail does.
-// That is only a warning, because no mail for those domains may have come since a repair.
+// That is no outage, because no mail for those domains may have come since a repair.
 func (j trafficJudge) affectsOnlySomeDomains(failures failureStreak) bool {
 	return failures.Route == postfixlog.RouteHosted && j.otherRoutesWork(failures)
 }

@@ -66,7 +66,7 @@ func TestProvidersThatRefuseFewUsers(t *testing.T) {
 		"deferrals":            {refusals(20, 3, 3, "421 4.7.28 Unusual rate of mail from your IP address"), "fail works broken", nil},
 		"one user":             {refusals(30, 3, 1, listed), "warn works degraded", nil},
 		"two users' redirects": {refusals(30, 3, 2, spam), "warn works degraded", nil},
-		"one provider":         {refusals(30, 1, 3, listed), "warn works degraded", nil},
+		"one provider":         {refusals(30, 1, 3, listed), "warn works works", nil},
 		"two providers":        {refusals(30, 2, 2, listed), "warn works degraded", nil},
 		"unknown recipients":   {refusals(30, 3, 2, "550 5.1.1 User unknown"), "ok works works", nil},
 		"full mailboxes":       {refusals(30, 3, 2, "552 5.2.2 Over quota"), "ok works works", nil},
@@ -74,7 +74,7 @@ func TestProvidersThatRefuseFewUsers(t *testing.T) {
 	})
 
 	effects := refusals(8, 2, 2, listed).check(t)[1].Effects
-	assert.Equal(t, "2 providers refuse mail", effects[0].Evidence)
+	assert.Equal(t, "several providers take no mail", effects[0].Evidence)
 }
 
 func TestAProgramThatFailsThreeMessages(t *testing.T) {

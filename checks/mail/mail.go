@@ -91,15 +91,15 @@ var (
 	dominantSenderSetting = streak.NewCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
 		"Warn if at least this many messages are deferred or on hold, and one local sender has sent most of them.")
 	refusedClientsSetting = streak.NewCountSetting("policy.mail_refused_clients", 5, 1, "clients",
-		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour, "+
+		"Incoming mail is broken if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour, "+
 			"and has accepted none since.")
 	bouncedRecipientsSetting = streak.NewCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
-		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
+		"Incoming mail is broken if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"With another value, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
 	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
 		"Warn if one account, or one client without a login, has written to more different external recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
-		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
+		"Outgoing mail is broken if new messages to this many unrelated providers have failed since another server last accepted one. "+
 			"With the default, it is not enough that they all refuse the same few messages.")
 )
 
@@ -330,8 +330,9 @@ var trafficCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "mail deliveries are failing", Repair: "mail is delivered again"},
 	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. The check counts the " +
 		"messages that have failed since the last success, whatever the reason. It leaves out what a healthy server does all " +
-		"day, such as refusing strangers and unknown recipients, and discarding spam. A few failures are a warning, and those " +
-		"that affect many users fail the check. It is skipped if there is no log or no traffic.",
+		"day, such as refusing strangers and unknown recipients, and discarding spam. The check fails if users are affected. " +
+		"A few failures degrade a service, and those that hit many users break it. The refusals of one provider are only a warning. " +
+		"The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		InspectHere("grep -E 'reject:|status=bounced' %s | tail", programs.MailLog),
@@ -344,29 +345,29 @@ var trafficCheck = &checks.Check{
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{trafficProbe, logWriterProbe},
 	Limits: []string{
-		limits.Sentence("The check warns at %s failed messages, unless all are refusals of one sender or recipient. It also "+
-			"warns if a fifth of the last %s messages have failed between successes.",
+		limits.Sentence("A service is degraded at %s failed messages, unless all are refusals of one sender or recipient. It is also "+
+			"degraded if a fifth of the last %s messages have failed between successes.",
 			streak.RepeatedFailures.Default, streak.ShareWindow),
-		limits.Sentence("Whatever the error, the check fails if %s different messages of %s users have failed since the last success. "+
+		limits.Sentence("Whatever the error, the service is broken if %s different messages of %s users have failed since the last success. "+
 			"That leaves out the failures for one recipient, a size, a quota or greylisting, and those at one provider or at a "+
 			"relay host for some of the mail.",
 			postfixlog.MinOutageMessages, postfixlog.MinOutageUsers),
-		limits.Sentence("Errors fail it earlier: at %s attempts for %s people, at %s lost messages of %s users, or if %s "+
+		limits.Sentence("Errors break it earlier: at %s attempts for %s people, at %s lost messages of %s users, or if %s "+
 			"providers cannot be reached. If a milter, one of Carbonio's filters, a transport or the size limit stops the mail, "+
 			"%s messages are enough.",
 			streak.FailedAttempts.Default, streak.FailedPeople.Default, streak.MinLostMessages, streak.FailedPeople.Default,
 			failedProvidersSetting.Default, streak.RepeatedFailures.Default),
-		limits.Sentence("Refusals fail it earlier if they hit %s senders whose mail was delivered before, and those are most of "+
-			"such senders. The bounces of %s providers that object to this server fail it at %s messages of %s users.",
+		limits.Sentence("Refusals break it earlier if they hit %s senders whose mail was delivered before, and those are most of "+
+			"such senders. The bounces of %s providers that object to this server break it at %s messages of %s users.",
 			streak.MinRefused, postfixlog.MinDomains, postfixlog.MinBlockedMessages, postfixlog.MinUserWitnesses),
 		limits.Sentence("Refused or discarded external mail may be spam. It counts only if it includes the mail of %s earlier "+
 			"sources, or gets \"Relay access denied\" for recipients who have had mail. A rule that has let other mail through "+
-			"must hit %s earlier senders. After %s without any external mail, many refusals for existing users warn too.",
+			"must hit %s earlier senders. After %s without any external mail, many refusals for existing users are a warning.",
 			postfixlog.MinWitnesses, streak.MinRefused, streak.MaxSilence),
 		limits.Sentence("Errors for only one mailbox are a warning. Full or locked mailboxes count only if there are %s.",
 			streak.MinClosedAccounts),
-		limits.Sentence("Failures count for %s. They are only a warning if the last one is more than %s old, or if a restart "+
-			"has followed. After a repair such as freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" "+
+		limits.Sentence("Failures count for %s. They at most degrade a service if the last one is more than %s old, and are only a "+
+			"warning if a restart has followed. After a repair such as freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" "+
 			"starts an attempt.",
 			streak.Window, streak.MaxOutageAge),
 		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its last "+
@@ -441,7 +442,7 @@ var queueCheck = &checks.Check{
 	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. Postfix retries for " +
 		"five days before it returns a message, and never retries held or corrupt messages. The check fails if mail has waited " +
 		"an hour for a mailstore, a filter or the relay host, and none of it has been accepted. It also fails if no mail can be " +
-		"sent to the Internet, or if Postfix cannot use its queue directories. It warns if a provider throttles mail, if " +
+		"sent to the Internet, or if Postfix cannot use its queue directories. It warns if one provider throttles mail, if " +
 		"messages are on hold, or if one sender fills the queue.",
 	Manual: "su - zextras -c '" + postqueue.Path + " -p' | tail -n 50\nls " + (spoolDir + "/corrupt"),
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").

@@ -210,7 +210,7 @@ func TestRecordedLogs(t *testing.T) {
 		"NAT":          {recorded("lmtp_times_out"), "fail broken works", []string{"192.0.2.11", "timed out"}},
 		"loop":         {recorded("loop"), "fail broken works", []string{"loops back to myself", "zimbraMailTransport"}},
 		"relay":        {withRelay, "fail not-seen broken", []string{"530 5.7.0 Authentication required", "log in to the relay host"}},
-		"one provider": {recorded("no_ptr_record"), "warn not-seen degraded", []string{"big.example.net", "550 5.7.25", "for a PTR record"}},
+		"one provider": {recorded("no_ptr_record"), "warn not-seen not-seen", []string{"big.example.net", "550 5.7.25", "for a PTR record"}},
 		"table":        {recorded("table_not_built"), "fail broken not-seen", []string{"postmap hash:/opt/zextras/conf/postfix_rbl_override"}},
 		"mynetworks":   {recorded("node_not_in_mynetworks"), "fail works broken", []string{"not logged in", "mynetworks"}},
 	})
@@ -332,23 +332,23 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 			"ok works works", nil,
 		},
 
-		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "warn degraded works", nil},
-		"just restarted":              {restarted(time.Minute, errors.times(12)), "warn degraded works", []string{"a restart may have fixed that", "451 4.0.0", string(mark.HasWaitingMail)}},
+		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "warn not-seen works", nil},
+		"just restarted":              {restarted(time.Minute, errors.times(12)), "warn not-seen works", []string{"a restart may have fixed that", "451 4.0.0", string(mark.HasWaitingMail)}},
 		"a grace period that is set":  {configured(restarted(time.Minute, errors.times(12)), setGrace), "ok not-seen works", nil},
-		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn degraded works", []string{string(mark.HasWaitingMail)}},
+		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn not-seen works", []string{string(mark.HasWaitingMail)}},
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
 		"it had started well":         {restarted(3*time.Minute, incoming(2*time.Minute, ownStore, accepted).times(1), store(0, "421 4.3.2 Closing").times(12)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
 		"a reload repairs no storage": {after(errors.times(12), logged(0, "master", "reload -- version 3.7")), "fail broken works", nil},
-		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn degraded not-seen", []string{"is responding again"}},
+		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn not-seen not-seen", []string{"is responding again"}},
 
 		"old mail in the queue":           {mailServer{log: errors.times(12), queue: oldQueue}, "fail broken not-seen", nil},
-		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "warn degraded not-seen", nil},
-		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn degraded works", nil},
+		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "warn not-seen not-seen", nil},
+		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn not-seen works", nil},
 		"bounced mail does not wait":      {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
 		"nothing but bounces for an hour": {mailServer{log: store(0, "554 No").times(5)}, "fail broken not-seen", nil},
 		"released from hold": {
-			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn degraded works", []string{string(mark.HasWaitingMail)},
+			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn not-seen works", []string{string(mark.HasWaitingMail)},
 		},
 		"failed after a release": {after(logged(time.Hour, "postsuper", "Requeued: 12 messages"), errors.times(12)), "fail broken works", nil},
 		"the released limit of bounces": {
@@ -436,7 +436,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 	runOutcomeTests(t, map[string]outcomeTest{
 		"three providers":                    {after(blocked.times(3)), "warn works degraded", []string{"554 5.7.1 Blocked", "blocklist"}},
 		"the HELO name":                      {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "warn works degraded", []string{"smtp_helo_name"}},
-		"one provider throttles":             {after(refusedBy("mx#.big.test[192.0.2.#]:25", "421 4.7.28 Slow down", "RCPT TO").times(25)), "warn works degraded", nil},
+		"one provider throttles":             {after(refusedBy("mx#.big.test[192.0.2.#]:25", "421 4.7.28 Slow down", "RCPT TO").times(25)), "warn works works", nil},
 		"five of nine senders":               {after(sentBy(9), blocked.times(5)), "fail works broken", nil},
 		"five of ten senders":                {after(sentBy(10), blocked.times(5)), "warn works degraded", nil},
 		"fifty of many senders":              {after(sentBy(200), blocked.times(50)), "fail works broken", nil},
@@ -447,11 +447,11 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"all refuse, and nobody is known":    {mailServer{log: blocked.times(9) + refusedBy("mx.d1.test[192.0.2.1]:25", "554 5.7.1 No", "RCPT TO").times(9)}, "warn not-seen degraded", []string{"9 providers"}},
 		"two providers":                      {after(blocked.times(2)), "ok works works", nil},
 		"a later success":                    {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
-		"one provider":                       {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
+		"one provider":                       {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works works", []string{"SPF"}},
 
 		"another provider works after a reload": {
 			after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").with(toTypos).times(3), reload, outgoing(0, provider, accepted).times(1)),
-			"warn works degraded", nil,
+			"warn works works", nil,
 		},
 
 		"the relay throttles": {
@@ -471,7 +471,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		},
 		"a message is too big":        {after(refusedBy(provider, "552 5.3.4 Too big", "MAIL FROM").times(20)), "ok works works", nil},
 		"dead and mistyped":           {deadDomains, "ok works works", nil},
-		"only Postfix cannot connect": {knownDomains, "warn works degraded", []string{string(mark.HasWaitingMail), "smtp_bind_address"}},
+		"only Postfix cannot connect": {knownDomains, "warn works not-seen", []string{string(mark.HasWaitingMail), "smtp_bind_address"}},
 		"two messages to each of two providers": {
 			after(blocked.times(2), blocked.with(func(m *message) { m.id = "B#" }).times(2)), "warn works degraded", []string{"2 providers"},
 		},
@@ -480,7 +480,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 
 		"the relay denies one domain": {viaRelay(denied.times(10)), "fail works broken", []string{"log in to the relay host"}},
 		"the relay is down":           {viaRelay(outgoing(0, "none", "deferred (connect to "+relayHost+": Connection refused)").times(10)), "fail works broken", nil},
-		"the relay was corrected":     {viaRelay(denied.times(10), reload), "warn works degraded", nil},
+		"the relay was corrected":     {viaRelay(denied.times(10), reload), "warn works not-seen", nil},
 		"the relay was removed":       {after(denied.times(10), reload, outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"the relay refuses bounces":   {viaRelay(denied.with(func(m *message) { m.from = "" }).times(10)), "ok works works", nil},
 		"the relay cannot reach one domain": {
@@ -578,10 +578,10 @@ func TestRefusalsOfPostfix(t *testing.T) {
 		"Postfix has needed a minute":     {whileLDAPWorks(alternating(time.Minute, 10*time.Second)), "ok works works", nil},
 		"LDAP keeps coming and going":     {whileLDAPWorks(alternating(12*time.Minute, 2*time.Minute)), "warn degraded works", []string{"of the last"}},
 		"the same on a busy server":       {whileLDAPWorks(alternating(10*time.Minute, 5*time.Second)), "warn degraded works", []string{"of the last"}},
-		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn degraded works", []string{"no longer"}},
+		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn not-seen works", []string{"no longer"}},
 		"LDAP is not the failed table":    {whileLDAPWorks(otherTable + lookupFailures), "fail broken works", []string{"table tcp:…"}},
 		"one client, for many recipients": {after(unreadable), "fail broken works", []string{"cannot read the table hash:" + table}},
-		"the table was built since":       {built, "warn degraded works", nil},
+		"the table was built since":       {built, "warn not-seen works", nil},
 		"webmail may not relay":           {after(refusal(webmail, denied, "u1@example.com")), "fail works broken", nil},
 		"strangers may not relay":         {after(refusal(outsider, denied, "u1@example.com")), "ok works works", nil},
 		"strangers behind a local proxy":  {after(refusal(webmail, denied, "s@example.net")), "ok works works", nil},

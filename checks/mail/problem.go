@@ -33,6 +33,8 @@ type mailProblem struct {
 	errorLines []string
 	// isFromLatestAttempts is set if the totals of the queue and of the log would not show the problem.
 	isFromLatestAttempts bool
+	// isOfOneProvider is set if only one other organization takes no mail.
+	isOfOneProvider bool
 	// isUrgent is set for a warning that matters more than the others, such as the sign of a hijacked account.
 	isUrgent bool
 	// mayBeRepaired is set if something has changed since the last failure, and no attempt has shown the result.
@@ -48,6 +50,10 @@ type mailProblem struct {
 }
 
 func (p mailProblem) isFailure() bool { return p.status == checks.Fail }
+
+func (p mailProblem) harmsUsers() bool {
+	return slices.ContainsFunc(p.effects, userservice.Effect.HarmsUsers)
+}
 
 // findProblem returns the problem with a key, or the zero value.
 func findProblem(problems []mailProblem, key string) mailProblem {
@@ -77,7 +83,7 @@ func withOtherProblems(finding checks.Finding, others checks.TextLines) checks.F
 }
 
 // reportProblems returns a finding for one or more problems, without their causes.
-// Its message is the first failure, or else the most urgent warning.
+// Its message is the first failure, or else the first problem that harms users, or else the most urgent warning.
 func reportProblems(check *checks.Check, basis checks.Basis, mta string, problems []mailProblem) checks.Finding {
 	newFinding := check.Warn
 	var texts checks.TextLines
@@ -98,6 +104,9 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	}
 
 	worst := slices.IndexFunc(problems, mailProblem.isFailure)
+	if worst < 0 {
+		worst = slices.IndexFunc(problems, mailProblem.harmsUsers)
+	}
 	if worst < 0 {
 		worst = max(slices.IndexFunc(problems, func(problem mailProblem) bool { return problem.isUrgent }), 0)
 	}
@@ -123,9 +132,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	}
 
 	decisive := xslices.Filter(problems, func(problem mailProblem) bool { return problem.status == finding.Status })
-	if xslices.All(decisive, func(problem mailProblem) bool { return problem.isFromLatestAttempts }) {
-		finding.Marks.Add(mark.CountsAsSymptom)
-	}
+	finding.IsSymptom = xslices.All(decisive, func(problem mailProblem) bool { return problem.isFromLatestAttempts })
 	return finding
 }
 

@@ -262,7 +262,7 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 				InspectHere("findmnt %s\njournalctl -k -p err -n 20", data.ReadOnlyMount))
 		finding = headline.Mark(finding, "the message store is mounted read-only", "the message store is writable again")
 	case data.IsPartlyClosed:
-		return mailstoreCheck.Warn(result, target, "the user zextras cannot write to some mailboxes in %s on %s", closed, node).
+		return mailstoreCheck.Fail(result, target, "the user zextras cannot write to some mailboxes in %s on %s", closed, node).
 			WithRemedy(closedStoreRemedy(data)).
 			Shows(incomingMail.degraded("some mailboxes cannot be written")...)
 	default:

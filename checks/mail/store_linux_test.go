@@ -28,8 +28,8 @@ func TestOwnerOfTheStore(t *testing.T) {
 	onlyIncoming.files[storeDir[1:]+"/incoming"] = withStore(day, -time.Minute).files[storeDir[1:]]
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"it was given back":            {withStore(day, -time.Minute), "warn degraded works", []string{string(mark.HasWaitingMail)}},
-		"one directory was given back": {onlyIncoming, "warn degraded works", []string{string(mark.HasWaitingMail)}},
+		"it was given back":            {withStore(day, -time.Minute), "warn not-seen works", []string{string(mark.HasWaitingMail)}},
+		"one directory was given back": {onlyIncoming, "warn not-seen works", []string{string(mark.HasWaitingMail)}},
 		"it failed after that":         {withStore(day, time.Hour), "fail broken works", []string{"mailbox.log"}},
 		"a new file is no repair":      {withStore(-time.Minute, -time.Minute), "fail broken works", nil},
 	})

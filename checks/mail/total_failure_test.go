@@ -173,7 +173,7 @@ func TestTheLimitsOfATotalFailure(t *testing.T) {
 	runOutcomeTests(t, map[string]outcomeTest{
 		"one message less":                    {failing(stages["a transport"], 3, 19), "warn works degraded", nil},
 		"two users":                           {failing(changed("a transport", twoUsers), 3, 30), "warn works degraded", nil},
-		"one provider":                        {failing(changed("other servers", toOneDomain), 3, 30), "warn works degraded", nil},
+		"one provider":                        {failing(changed("other servers", toOneDomain), 3, 30), "warn works works", nil},
 		"a domain that is blocked":            {failing(changed("a transport", toOneDomain), 3, 30), "ok works works", nil},
 		"a script for its own domain":         {failing(changed("a script", toFaxGateway), 3, 30), "ok works works", nil},
 		"a script for an ordinary one":        {failing(changed("a script", toOneDomain), 3, 3), "fail works broken", nil},

@@ -7,7 +7,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/headline"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -80,11 +79,8 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		}
 	}
 
-	pass := raftPeersCheck.Pass(s, wholeMeshTargetName, "Consul has %s (%s)", checks.CountOf(len(peers), "Raft peer"), peerList)
-	if len(s.awaitingVote) > 0 {
-		pass.Marks.Add(mark.KeepsWaiver) // Up to 0.8.0, this check repeated the warning of mesh.autopilot.
-	}
-	return pass.Got("%s", peerList)
+	return raftPeersCheck.Pass(s, wholeMeshTargetName, "Consul has %s (%s)", checks.CountOf(len(peers), "Raft peer"), peerList).
+		Got("%s", peerList)
 }
 
 // describePeerMismatch returns a clause such as "svc3.example.com is missing and mbox1.example.com is unexpected".

@@ -45,7 +45,10 @@ func (v *probingNode) groupBlockedServices(observations checks.Observations, out
 			v.Node, checks.CountOf(len(wayOut.blocked), "external service"))
 		group = group.WithRemedy(outageOfHostRemedy)
 	}
-	if group.Status == checks.Warn && soleserver.MayBe(v.scope, v.Node) {
+	isGuess := func(finding *checks.Finding) bool {
+		return finding.Status != group.Status || finding.Marks.Guess() != nil
+	}
+	if xslices.All(wayOut.blocked, isGuess) && soleserver.MayBe(v.scope, v.Node) {
 		group = soleserver.WithHowToNameRoles(v.scope, group)
 	}
 	for _, member := range wayOut.blocked {

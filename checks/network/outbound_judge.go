@@ -46,7 +46,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 				"it was not tried when the observations were made"))
 			continue
 		case mayNeed(scope, vantage.Node, service):
-			findings = append(findings, judgeServiceOfUnknownRoles(scope, result, service))
+			findings = append(findings, soleserver.ForRoles(scope, judgeServiceOrMirrors(result, service)[0], service.Components...))
 			continue
 		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
@@ -82,24 +82,6 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 // isEditionOpen reports whether the node is not installed yet, and nothing says which edition it will get.
 func isEditionOpen(scope checks.Scope, vantage checks.Vantage) bool {
 	return scope.Edition() == checks.EditionUnknown && vantage.Phase == checks.Preinstall
-}
-
-// judgeServiceOfUnknownRoles judges a service that the node may not need.
-// The result is never worse than a warning, and a service that could not be tried is skipped.
-func judgeServiceOfUnknownRoles(scope checks.Scope, result checks.LocalResult[outboundData], service Outbound) checks.Finding {
-	finding := judgeServiceOrMirrors(result, service)[0]
-	data, _ := result.Data()
-
-	switch {
-	case data.LookupTimedOut || data.LookupError != "":
-		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s does not resolve", service.Host)
-	case finding.ErrorCode != "":
-		// The reason for a skip is a key in JSON reports, so it keeps its form.
-		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "could not check: %s", result.ProbeError())
-	case finding.Status == checks.Unknown:
-		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s", finding.Message)
-	}
-	return soleserver.AsWarning(scope, finding, service.Components...)
 }
 
 // judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.

@@ -4,7 +4,6 @@ package network
 // ports of the roles: it fails those that no node could serve, and leaves the rest to a run with an inventory.
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -99,6 +98,9 @@ func (p *platformIndex) hasUnknownRoles() bool {
 	return len(p.nodes) > 1 && !p.anyInstalled && slices.ContainsFunc(p.nodes, hasNoRoles) && !p.scope.IsSingleServer()
 }
 
+var openRolePortsRemedy = checks.Fixf("In the firewalls, open each component's ports on the node that will have that component, " +
+	"only to the other nodes.")
+
 // nameRolesRemedy is the last step of every fix that needs the roles.
 var nameRolesRemedy = checks.Fixf("To get the commands for those ports, name the components in an inventory (-i).")
 
@@ -150,7 +152,6 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 	blockedClients := p.countBlockedClients(observations)
 
 	var roles, evidence []string
-	var undecided []int
 	for _, role := range requiredRoles {
 		// A firewall may rightly admit only one node to a role, unless every node is its client.
 		tooMany := len(p.nodes) - 1
@@ -161,70 +162,59 @@ func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.
 		closed := xslices.Filter(role.ports(p.scope.Release), func(port int) bool {
 			return xslices.All(p.nodes, func(node *indexedNode) bool { return blockedClients[node][port] >= tooMany })
 		})
-		switch {
-		case len(closed) == 0:
-		case role.mayHaveLocalClients(p.scope.Release, closed):
-			undecided = append(undecided, closed...)
-		default:
+		if len(closed) > 0 && !role.mayHaveLocalClients(p.scope.Release, closed) {
 			roles = append(roles, role.name)
 			evidence = append(evidence, fmt.Sprintf("%s (%s)", english.Named("TCP port", xslices.Map(closed, strconv.Itoa)), role.name))
 		}
 	}
-	switch {
-	case len(roles) > 0:
-	case len(undecided) > 0:
-		return skipClosedRolePorts(undecided)
-	default:
-		return p.skipRolePorts(blockedClients)
+	if len(roles) == 0 {
+		return p.judgeUndecidedRolePorts(blockedClients)
 	}
 
 	failure := portCheck.Fail(inferredFromAllNodes, rolePortsTarget,
 		"no node accepts the other nodes' connections for %s", english.List(roles)).
 		Got("blocked on every node: %s", english.List(evidence)).
-		WithRemedy(checks.Fixf("In the firewalls, open each component's ports on the node that will have that component, only to the other " +
-			"nodes.").Then(nameRolesRemedy))
+		WithRemedy(openRolePortsRemedy.Then(nameRolesRemedy))
 	return markFirewall(failure)
 }
 
-// skipClosedRolePorts returns the finding for ports that all nodes close, which is right for some layouts. It is an omission,
-// because a reminder may lose its reason on a full screen.
-func skipClosedRolePorts(ports []int) checks.Finding {
-	closed := english.ListUpTo(xslices.Map(ports, strconv.Itoa), maxNamesPerMessage) +
-		english.ByCount(len(ports), " is", " are") + " closed on every node"
-
-	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, rolePortsLeftMessage+"; %s", closed)
-	skip.Marks.SetOmission(mark.Omission{Name: "the components' ports", Reason: closed + "; only an inventory shows whether that matters"})
-	return skip
-}
-
-// skipRolePorts returns the finding for ports that remain to be checked. It names the nodes that close some.
-func (p *platformIndex) skipRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
-	const maxNames = 3
-	reminder := soleserver.InventoryReminder("the components' ports")
-	skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, rolePortsLeftMessage)
+// judgeUndecidedRolePorts returns the finding for a platform that has room for every role. A closed port then matters only
+// if its node gets the port's role.
+func (p *platformIndex) judgeUndecidedRolePorts(blockedClients map[*indexedNode]map[int]int) checks.Finding {
+	if len(blockedClients) == 0 {
+		skip := portCheck.Skip(inferredFromAllNodes, rolePortsTarget, rolePortsLeftMessage)
+		skip.Marks.SetReminder(soleserver.InventoryReminder("the components' ports"))
+		return skip
+	}
 
 	var nodes []string
 	var ports []int
-	shortNames := english.ShortenNodeNames(platform.NodeNames(p.scope.Topology.Nodes))
 	for node, counts := range blockedClients {
-		nodes = append(nodes, cmp.Or(shortNames[node.Name], node.Name))
+		nodes = append(nodes, node.Name)
 		ports = slices.AppendSeq(ports, maps.Keys(counts))
 	}
+	ports = xslices.SortedUnique(ports)
 
-	if ports = xslices.SortedUnique(ports); len(ports) > 0 {
-		closed := english.ByCount(len(ports), strconv.Itoa(ports[0])+" is", "some are")
-		reminder.Reason = closed + " closed on " + english.ListUpTo(xslices.SortedUnique(nodes), maxNames)
-		skip.Message = checks.Textf("%s; %s", skip.Message, reminder.Reason)
+	var guess mark.Guess
+	for _, role := range requiredRoles {
+		if slices.ContainsFunc(role.ports(p.scope.Release), func(port int) bool { return slices.Contains(ports, port) }) {
+			guess.Roles = append(guess.Roles, role.component)
+		}
 	}
-	skip.Marks.SetReminder(reminder)
-	return skip
+
+	failure := portCheck.Fail(inferredFromAllNodes, rolePortsTarget, "other nodes cannot connect to TCP %s %s on %s",
+		english.ByCount(len(ports), "port", "ports"),
+		english.ListUpTo(xslices.Map(ports, strconv.Itoa), maxNamesPerMessage),
+		english.ListUpTo(xslices.SortedUnique(nodes), maxNamesPerMessage)).
+		WithRemedy(openRolePortsRemedy)
+	return soleserver.AsGuess(failure, guess, nameRolesRemedy)
 }
 
 // addRolePorts returns the findings with that on the roles' ports. If all nodes block their common ports too, that is one
 // fault, so its finding names the roles' ports, and becomes their cause.
 func addRolePorts(findings []checks.Finding, rolePorts checks.Finding) []checks.Finding {
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == portCheck && f.Target == allNodesTarget })
-	if i >= 0 && rolePorts.Status == checks.Fail {
+	if i >= 0 && rolePorts.Status == checks.Fail && rolePorts.Marks.Guess() == nil {
 		findings[i] = findings[i].WithEvidence("also", "%s", rolePorts.Evidence["seen"])
 		rolePorts = rolePorts.CausedBy(portCheck.Ref(allNodesTarget))
 	}

@@ -62,6 +62,13 @@ func judgeListedNodes(t *testing.T, isBlocked portFilter, whenBlocked peer.Conta
 	return newPlatformIndex(scope, observations).judgeRolePorts(observations)
 }
 
+func describeOutcome(finding checks.Finding) string {
+	if finding.Marks.Guess() != nil {
+		return "guess " + finding.Message.String()
+	}
+	return string(finding.Status) + " " + finding.Message.String()
+}
+
 func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 	for name, test := range map[string]struct {
 		isBlocked portFilter
@@ -72,28 +79,21 @@ func TestRolePortsFailOnlyIfNoNodeCanServeThem(t *testing.T) {
 			func(_, _ byte, port int) bool { return !slices.Contains(lifeSignPorts, port) }, "^fail .*for LDAP and the Consul server$",
 		},
 		"one port is closed":    {closedEverywhere(7025), "^fail .*for the mailstore$"},
-		"no database connector": {closedEverywhere(5432), "^skip .*; 5432 is closed on every node$"},
-		"MTA on the mailstore":  {closedEverywhere(7025, 7073), "^skip .*; 7025, 7073 are closed on every node$"},
+		"no database connector": {closedEverywhere(5432), "^guess .*port 5432 on a.*, b.*, c"},
+		"MTA on the mailstore":  {closedEverywhere(7025, 7073), "^guess .*ports 7025, 7073 on a"},
 		"proxy on it too": {
-			closedEverywhere(5432, 7025, 7071, 7072, 7073, 7110, 7143, 7993, 7995, 8080), "^skip .*; 5432, .* are closed on every node$",
+			closedEverywhere(5432, 7025, 7071, 7072, 7073, 7110, 7143, 7993, 7995, 8080), "^guess .*ports 5432, ",
 		},
-		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^skip .*389 is closed on b.* c$"},
+		"one node serves LDAP":  {func(_, to byte, port int) bool { return port == 389 && to != 'a' }, "^guess .*port 389 on b.*, c"},
 		"but not to all nodes":  {func(from, to byte, port int) bool { return port == 389 && (to != 'a' || from == 'c') }, "^fail .*for LDAP$"},
-		"LMTP only for the MTA": {func(from, to byte, port int) bool { return port == 7025 && (to != 'a' || from == 'c') }, "^skip"},
+		"LMTP only for the MTA": {func(from, to byte, port int) bool { return port == 7025 && (to != 'a' || from == 'c') }, "^guess"},
 		"an optional port":      {func(_, _ byte, port int) bool { return port == 8008 || port == 8742 }, "^skip"},
 	} {
 		for _, whenBlocked := range []peer.Contact{{State: peer.NoResponse}, {State: peer.Rejected}, {State: peer.Refused}} {
 			finding := judgeListedNodes(t, test.isBlocked, whenBlocked)
-			assert.Regexp(t, test.want, string(finding.Status)+" "+finding.Message.String(), "%s, %s", name, whenBlocked.State)
+			assert.Regexp(t, test.want, describeOutcome(finding), "%s, %s", name, whenBlocked.State)
 		}
 	}
-}
-
-func TestClosedDatabasePortIsNamedBelowTheVerdict(t *testing.T) {
-	omission := judgeListedNodes(t, closedEverywhere(5432), peer.Contact{State: peer.NoResponse}).Marks.Omission()
-
-	require.NotNil(t, omission)
-	assert.Contains(t, omission.Reason, "5432 is closed on every node")
 }
 
 func TestOnlyFixesThatNeedTheRolesGetAnInventory(t *testing.T) {
@@ -116,7 +116,7 @@ func TestOnlyFixesThatNeedTheRolesGetAnInventory(t *testing.T) {
 
 func TestUnreachableNodeMayStillServeARole(t *testing.T) {
 	isBlocked := func(_, to byte, port int) bool { return to == 'c' || port == 389 }
-	assert.Equal(t, checks.Skip, judgeListedNodes(t, isBlocked, peer.Contact{State: peer.NoResponse}).Status)
+	assert.Regexp(t, "^guess", describeOutcome(judgeListedNodes(t, isBlocked, peer.Contact{State: peer.NoResponse})))
 }
 
 func TestRolePortsJoinTheEntryOfTheCommonPorts(t *testing.T) {

@@ -159,10 +159,6 @@ func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
 	for _, server := range slices.Sorted(maps.Keys(byServer)) {
 		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(n.severity(a), n.severity(b)) })
 		finding := n.withUntestedRepositories(n.judgeServer(worst, byServer[server]), byServer[server])
-		if finding.Status == checks.Pass && slices.ContainsFunc(byServer[server], n.mayHaveFailedFalsely) {
-			finding.Marks.Add(mark.KeepsWaiver)
-		}
-
 		if finding.Status == checks.Fail || finding.Status == checks.Warn {
 			failed = append(failed, failedServer{Download: worst, index: len(findings)})
 		}
@@ -188,12 +184,6 @@ func (n nodeDownloads) withUntestedRepositories(finding checks.Finding, all []pa
 		})
 	}
 	return finding
-}
-
-// mayHaveFailedFalsely reports whether release 0.8.0 may have asked dnf for a wrong URL. It lost the minor version in
-// PostgreSQL's, and did not skip all that it could not complete.
-func (n nodeDownloads) mayHaveFailedFalsely(download packages.Download) bool {
-	return !n.usesApt && (download.Fault == packages.FaultUnsupported || entryOfDownload(download).isPostgres())
 }
 
 // entryOfDownload returns as much of an entry as a download shows, which is enough to tell its vendor.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/read/runstate"
@@ -192,8 +191,6 @@ func (n *nodeServices) withZmcontrolGroup(finding checks.Finding, program *progr
 			continue
 		}
 
-		// Releases up to 0.8.0 reported the row's own program in place of any member.
-		finding.Marks.AddFormerName(mark.Name{Check: unitsCheck.ID, Target: main.Ref(n.Node).Target()})
 		if !main.DependsOn(program) {
 			finding = finding.CausedBy(main.Ref(n.Node))
 		}

@@ -19,7 +19,6 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/provisioningtest"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
@@ -226,19 +225,6 @@ func TestAStopOfAllIsOneFailure(t *testing.T) {
 	for _, finding := range findings[1:] {
 		assert.Contains(t, finding.Needs, unitsCheck.Ref("a"), finding.Target)
 		assert.Empty(t, finding.ErrorLines, finding.Target)
-	}
-}
-
-func TestTheWaiverOfARowCoversItsMembers(t *testing.T) {
-	rows := map[*programs.Program]string{
-		programs.Saslauthd: "carbonio-postfix on a",
-		programs.Milter:    "carbonio-postfix on a",
-		programs.MariaDB:   "carbonio-appserver on a",
-		programs.Freshclam: "carbonio-antivirus on a",
-	}
-	for member, target := range rows {
-		findings, _ := newZmcontrolServer(member).check(t)
-		assert.Equal(t, []mark.Name{{Check: unitsCheck.ID, Target: target}}, findings[0].Marks.FormerNames())
 	}
 }
 

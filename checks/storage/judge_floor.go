@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -152,7 +151,7 @@ func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystem
 
 	switch {
 	case len(shortages) == 0:
-		failure = required.system.WithHowToNameRoles(failure)
+		failure = required.system.ForMailstore(failure)
 	case len(shortages) == 1 && !isTooSmall:
 		// The command takes all of the volume group's spare space, so it cannot serve several volumes.
 		only := shortages[0]
@@ -161,18 +160,8 @@ func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystem
 	if l.OptMount.Point != optDir && l.OptBoot.effectiveEntry() != nil {
 		failure = failure.CausedBy(optMountCheck.Ref(optDir)) // The disk exists, but is not mounted.
 	}
-	return withFormerWarnings(failure, shortages)
-}
-
-// withFormerWarnings returns the failure with the warnings that releases up to 0.7.0 gave for the same disks, so that
-// their waivers cover it.
-func withFormerWarnings(failure checks.Finding, shortages []shortage) checks.Finding {
-	failure.Marks.Add(mark.WasWarning)
-	for _, s := range shortages {
-		failure.Marks.AddFormerName(mark.Name{Check: freeSpaceCheck.ID, Target: s.Target.Name})
-		if slices.Contains(s.dirs, zextrasDir) {
-			failure.Marks.AddFormerName(mark.Name{Check: diskSizeCheck.ID, Target: optDir})
-		}
+	for _, short := range shortages {
+		failure = failure.WithAliases(shortageRef(l.Vantage, short.Target.Name))
 	}
 	return failure
 }
@@ -197,7 +186,7 @@ func (l mountLayout) withSmallMailDisk(finding checks.Finding, filesystems []fil
 	message := checks.Textf("%s, but %s", mailDisks.describe(), need)
 	remedy := checks.Fixf("Enlarge %s to at least %g GB, because Carbonio stores the mail in /opt/zextras.", mailDisks.measured[0], neededGB)
 	if finding.Status == checks.Pass || finding.Status == checks.Skip {
-		return required.system.WithHowToNameRoles(diskSizeCheck.Warn(mailDisks.basis, "/", "%s", message).
+		return required.system.ForMailstore(diskSizeCheck.Warn(mailDisks.basis, "/", "%s", message).
 			Got("%s", mailDisks.evidence()).
 			Want("%g GB", neededGB).
 			WithRemedy(remedy.InspectHere("lsblk")))
@@ -207,17 +196,23 @@ func (l mountLayout) withSmallMailDisk(finding checks.Finding, filesystems []fil
 	return finding.WithRemedy(remedy.Then(finding.Remedy.Or(diskSizeCheck.Remedy)))
 }
 
+// shortageRef refers to the failure that reports too little space for the installation on a file system of the node.
+func shortageRef(node, mountPoint string) checks.FindingRef {
+	return diskSizeCheck.Ref(checks.ServiceTarget("shortage on "+mountPoint, node))
+}
+
 // foldLowSpaceIntoFloors makes a warning about free space a consequence of the failure that reports the same shortage.
 func foldLowSpaceIntoFloors(findings []checks.Finding) {
-	replaced := map[string][]mark.Name{}
+	isShort := map[checks.FindingRef]bool{}
 	for _, finding := range findings {
-		replaced[finding.Vantage] = append(replaced[finding.Vantage], finding.Marks.FormerNames()...)
+		for _, alias := range finding.Aliases {
+			isShort[alias] = true
+		}
 	}
 
 	for i, finding := range findings {
-		name := mark.Name{Check: finding.Check.ID, Target: finding.Target}
-		if finding.Check == freeSpaceCheck && isWarning(finding) && slices.Contains(replaced[finding.Vantage], name) {
-			findings[i] = finding.CausedBy(diskSizeCheck.Ref("/"))
+		if cause := shortageRef(finding.Vantage, finding.Target); finding.Check == freeSpaceCheck && isWarning(finding) && isShort[cause] {
+			findings[i] = finding.CausedBy(cause)
 			findings[i].MayBeConsequence = true
 		}
 	}

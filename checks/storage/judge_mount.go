@@ -146,7 +146,7 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 		finding = optMountCheck.Warn(l, optDir, "/opt is an overlay mount, so its data is stored on another file system")
 
 	case l.isOptOnRootDevice():
-		finding = l.judgeNotSeparate(optMountCheck.Warn,
+		finding = l.judgeNotSeparate(l.verdictOnSystemDisk(),
 			"/opt is on the root file system (%s), so mail can fill the system disk", mount.Source)
 
 	default:
@@ -161,6 +161,15 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 
 // A verdictFunc is a method of a check that returns a finding, such as [checks.Check.Warn].
 type verdictFunc = func(basis checks.Basis, target, format string, args ...any) checks.Finding
+
+// verdictOnSystemDisk returns the verdict on an /opt that shares the root file system, however it gets there. A disk of
+// its own for /opt/zextras keeps the mail off that file system too.
+func (l mountLayout) verdictOnSystemDisk() verdictFunc {
+	if l.requiresSeparateOpt && l.ZextrasMount.Device == l.RootMount.Device {
+		return optMountCheck.Fail
+	}
+	return optMountCheck.Warn
+}
 
 // judgeNotSeparate returns the finding for an /opt that works, but is no separate mount.
 func (l mountLayout) judgeNotSeparate(verdict verdictFunc, format string, args ...any) checks.Finding {
@@ -183,14 +192,9 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 	intended := l.optVolume()
 	intended.Mount.Point = optDir
 
-	notSeparate := optMountCheck.Warn
-	if l.requiresSeparateOpt {
-		notSeparate = optMountCheck.Fail
-	}
-
 	switch {
 	case isSymlink && l.isOptOnRootDevice():
-		return l.judgeNotSeparate(notSeparate, "/opt is a symbolic link to %s, which is on the root file system", l.OptPath)
+		return l.judgeNotSeparate(l.verdictOnSystemDisk(), "/opt is a symbolic link to %s, which is on the root file system", l.OptPath)
 
 	case isSymlink:
 		return l.judgeNotSeparate(optMountCheck.Warn,
@@ -211,7 +215,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 		return headline.Mark(finding, "/opt is not mounted", "/opt is mounted again")
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
-		return l.judgeNotSeparate(optMountCheck.Warn,
+		return l.judgeNotSeparate(l.verdictOnSystemDisk(),
 			"/opt/zextras is a separate mount (%s), but /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
@@ -220,7 +224,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 		return optMountCheck.Fail(l, optDir, "/opt is not mounted because the disk that %s lists for it does not exist", boot.configFilePath()).
 			WithRemedy(attachDiskRemedy(optDir, boot))
 	}
-	return l.judgeNotSeparate(notSeparate, "/opt is part of %s (%s), not a separate mount", parent.Point, parent.Source).
+	return l.judgeNotSeparate(l.verdictOnSystemDisk(), "/opt is part of %s (%s), not a separate mount", parent.Point, parent.Source).
 		WithRemedy(l.createOptVolumeRemedy())
 }
 

@@ -43,7 +43,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(scope, result.Vantage) {
-		return soleserver.AsWarning(scope, finding)
+		return soleserver.ForRoles(scope, finding)
 	}
 	return finding
 }

@@ -20,8 +20,7 @@ var localeCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "locale en_US.UTF-8 is not fully set", Repair: "the locale is now en_US.UTF-8"},
 	Why: "A locale other than en_US.UTF-8 changes PostgreSQL's sort order and the command output that Carbonio's " +
 		"scripts depend on. " +
-		"From release 26.12, Carbonio's installer also rejects other values of LANGUAGE, and other locales in its SSH " +
-		"session. SSH forwards the locale of the control node.",
+		"From release 26.12, Carbonio's installer also rejects other values of LANGUAGE.",
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
 	Remedy: checks.Fixf("If no other program depends on the current system locale, set it to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
 	Sources: []platform.Source{
@@ -42,8 +41,6 @@ type localeData struct {
 	Generated []string `json:"generated"`
 	// NoGenerator is set if the program locale-gen, from Ubuntu's package "locales", is missing.
 	NoGenerator bool `json:"no_generator,omitempty"`
-	// Login holds the locale variables of the SSH login that ran the probe. It is empty outside an SSH login.
-	Login map[string]string `json:"login,omitempty"`
 }
 
 // A localeFile sets LANG, LANGUAGE and the LC_ variables for the whole system.
@@ -85,16 +82,10 @@ func observeLocale(ctx context.Context, host checks.Host) (localeData, error) {
 		return localeData{}, err
 	}
 
-	login, err := readLoginLocale(host)
-	if err != nil {
-		return localeData{}, err
-	}
-
 	data := localeData{
 		Files:        files,
 		LinkedAtBoot: strings.Contains(bootLinks, ubuntuLocalePath),
 		NoGenerator:  findTool(host, "locale-gen").Path == "",
-		Login:        login,
 	}
 
 	output, err := host.Run(ctx, "locale", "-a")
@@ -176,7 +167,7 @@ func judgeLocale(result pernode.Result[localeData]) checks.Finding {
 	case !slices.ContainsFunc(data.Generated, isUSEnglishUTF8):
 		return fail("the locale en_US.UTF-8 is selected but has not been generated").Got("no en_US.utf8 in the output of locale -a")
 	}
-	return judgeLoginLocale(result, loginFiles)
+	return judgeLanguage(result, loginFiles)
 }
 
 // filesWithPath returns a slice with the one locale file at that path, or nil if the file does not exist.

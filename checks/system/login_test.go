@@ -25,19 +25,18 @@ func judgeBeforeInstallation(t *testing.T, release platform.Release, files map[s
 	})
 }
 
-func TestLocaleOfALogin(t *testing.T) {
+// The installer tests only the system's files (zextras/carbonio-install-ansible, commit 7976696).
+func TestTheLocaleOfALoginDoesNotMatter(t *testing.T) {
 	const ssh = "SSH_CONNECTION=10.0.0.9 50000 10.0.0.1 22\x00LANG=en_US.UTF-8\x00"
 
 	tests := []struct {
 		file, environ string
 		want          checks.Status
 	}{
-		{"LANGUAGE=en_US:en", ssh + "LC_TERMINAL=iTerm2\x00LC_ALL=\x00LC_TIME=en_US.utf8", checks.Pass},
-		{"", "LC_ALL=C", checks.Pass}, // This is the environment of cron or a script, not of an SSH login.
+		{"LANGUAGE=en_US:en", "", checks.Pass},
 		{"LANGUAGE=de", "", checks.Warn},
 		{"LANGUAGE=en_GB:en", "", checks.Warn},
-		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Warn},
-		{"", ssh + "LC_CTYPE=UTF-8", checks.Warn}, // macOS sends this value.
+		{"", ssh + "LC_TIME=de_DE.UTF-8", checks.Pass},
 	}
 
 	for _, test := range tests {

@@ -137,7 +137,6 @@ func TestObserve(t *testing.T) {
 				false,
 				[]string{"en_US.utf8"},
 				true,
-				nil,
 			},
 		},
 		"locale that the next boot takes from elsewhere": {
@@ -158,7 +157,6 @@ func TestObserve(t *testing.T) {
 				true,
 				[]string{"en_US.utf8"},
 				true,
-				nil,
 			},
 		},
 		"hostname": {

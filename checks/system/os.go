@@ -207,7 +207,7 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
-		return soleserver.AsWarning(result.Scope, finding)
+		return soleserver.ForRoles(result.Scope, finding)
 	}
 	return finding
 }

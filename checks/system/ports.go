@@ -46,7 +46,7 @@ type occupiedPort struct {
 }
 
 // judgeOccupiedPorts returns a failure for each occupied port. While the node's roles are unknown, it checks the ports of
-// a single server, and only warns about those that some roles do not need.
+// a single server, and marks those that some roles do not need as guesses.
 // The ports of an unfinished installation are not occupied, and those of remains are part of that problem.
 func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) []checks.Finding {
 	needs := "the node's components need"
@@ -75,7 +75,7 @@ func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) [
 			finding = finding.CausedBy(installLeftoversCheck.Ref(result.Vantage))
 		}
 		if hasUnknownRoles && port.required.Component != platform.ComponentAny {
-			finding = soleserver.AsWarning(result.Scope, finding, port.required.Component)
+			finding = soleserver.ForRoles(result.Scope, finding, port.required.Component)
 		}
 		findings = append(findings, finding)
 	}

@@ -213,11 +213,7 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 
 	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
 	if len(missing) == 0 || !result.Proof().IsComplete() {
-		pass := rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
-		if len(system.MirrorHints) > 0 {
-			pass.Marks.Add(mark.KeepsWaiver) // Releases up to 0.8.0 read only the IDs.
-		}
-		return pass
+		return rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 	}
 
 	report := rhelRepositoriesCheck.Fail

@@ -11,7 +11,6 @@ import (
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/cite"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -140,11 +139,7 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	case minimum.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for %s", minimum.DescribeRoles())
 	case !isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
-		pass := memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
-		if isTooSmallForFiles {
-			pass.Marks.Add(mark.KeepsWaiver)
-		}
-		return minimum.Complete(pass)
+		return memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
 	}
 
 	return minimum.Complete(memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need).
@@ -158,12 +153,10 @@ func judgeMemoryFloor(result pernode.Result[uint64], minimum sizing.Minimum) (ch
 	node, memory := result.Vantage, amount.BinarySize(result.Data)
 	fail := func(subject string, floorGB float64) checks.Finding {
 		wantedGB := max(minimum.MemoryGB, floorGB)
-		finding := memoryCheck.Fail(result, node, "the node has %s of memory, but %s", memory, minimum.Floor.Describe(subject, floorGB)).
+		return memoryCheck.Fail(result, node, "the node has %s of memory, but %s", memory, minimum.Floor.Describe(subject, floorGB)).
 			Got("%s", memory).
 			Want("%g GB (%s)", wantedGB, cmp.Or(minimum.Name, subject)).
 			WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the memory of %s to %g GB", node, wantedGB)))
-		finding.Marks.Add(mark.WasWarning)
-		return finding
 	}
 
 	floor := minimum.Floor
@@ -175,7 +168,7 @@ func judgeMemoryFloor(result pernode.Result[uint64], minimum sizing.Minimum) (ch
 	case failsMailstore && failsAnyNode:
 		return fail(floor.Mailstore, mailstoreGB), true
 	case failsMailstore:
-		return minimum.WithHowToNameRoles(fail(floor.Mailstore, mailstoreGB)), true
+		return minimum.ForMailstore(fail(floor.Mailstore, mailstoreGB)), true
 	case failsAnyNode:
 		return fail("any node", anyNodeGB), true
 	}

@@ -120,7 +120,8 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	}
 
 	basis := checks.Combine(masters...).PlatformWide()
-	remedy := dumpLDAPRemedy.OnNode(masters[0].Vantage)
+	remedy := dumpLDAPRemedy.OnNode(masters[0].Vantage).
+		Then(checks.Fixf("If you keep a recent dump elsewhere, waive upgrade.backup with the target %s.", target))
 	maxAge := time.Duration(maxLDAPDumpAgeSetting.Value(scope))
 	age := newestResult.At.Sub(newest.DumpedAt).Round(time.Hour)
 
@@ -135,16 +136,18 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 		finding = backupCheck.UnknownFromProbe(basis, target)
 
 	case newest.DumpedAt.IsZero():
-		finding = backupCheck.Warn(basis, target, "no LDAP dump was found in /bck or /tmp on the LDAP masters").
-			WithRemedy(remedy)
+		finding = backupCheck.Unknown(basis, target, "no LDAP dump was found in /bck or /tmp on the LDAP masters").
+			WithRemedy(remedy).
+			WithSources(backupCheck.Sources...)
 		finding = headline.Mark(finding, "there is no LDAP dump", "there is a recent LDAP dump")
 
 	default:
-		finding = backupCheck.Warn(basis, target,
+		finding = backupCheck.Unknown(basis, target,
 			"the newest LDAP dump (%s on %s) is %s old, but the limit is %s", newest.DumpPath, newestResult.Vantage,
 			amount.AgeAbove(age, maxAge), amount.Period(maxAge)).
 			Got("a dump from %s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
-			WithRemedy(remedy)
+			WithRemedy(remedy).
+			WithSources(backupCheck.Sources...)
 		finding = headline.Mark(finding, "the LDAP dump is too old", "there is a recent LDAP dump")
 	}
 	return []checks.Finding{finding}

@@ -74,18 +74,12 @@ func TestStores(t *testing.T) {
 	unreadable := []string{`"primaries"`, `"others"`}
 
 	tests := map[string]struct{ buckets, volumes []string }{
-		`^warn.*\n.*requires the connector carbonio-ha \(MinIO\) to be migrated to Standard S3\n`: {
-			buckets: withStoreType("MinIO"),
-		},
-		`^warn.*\n.*requires the connector .*\(Custom_S3\) and the volume centralized-ha \(CUSTOM_S3\)`: {
-			buckets: withStoreType("Custom_S3"),
-			volumes: withStoreType("CUSTOM_S3"),
-		},
-		`^warn.*\n.*requires the connector .*\(CEPH\).*does not list the storage type of the volume old \(SWIFT\)`: {
+		`^pass.*\n.*supports all`: {buckets: withStoreType("MinIO"), volumes: withStoreType("CUSTOM_S3")},
+		`^fail.*\n.*does not list the storage type of the volume old \(SWIFT\)`: {
 			buckets: withStoreType("CEPH"),
 			volumes: withSecondaryVolume("SWIFT"),
 		},
-		`^warn.*\n.*\(EMC\)`: {buckets: withStoreType("EMC"), volumes: unreadable},
+		`^fail.*\n.*\(EMC\)`: {buckets: withStoreType("EMC"), volumes: unreadable},
 		`^pass`:              {},
 		`^unknown`:           {buckets: []string{"storeType", "kind"}},
 		`^unknown.*\n.*without the field "values"`:    {buckets: []string{`"values"`, `"others"`}},
@@ -105,6 +99,7 @@ func TestOnlyKeptStoresPass(t *testing.T) {
 	}
 
 	for _, storeType := range []string{"Alibaba", "CLOUDIAN", "EMC", "Yandex", "S4"} {
+		assert.Regexp(t, `^fail`, render(withStoreType(storeType), nil), storeType)
 		assert.Contains(t, render(withStoreType(storeType), nil),
 			"Carbonio 26.9 does not list the storage type of the connector carbonio-ha ("+storeType+") as supported")
 	}
@@ -112,20 +107,8 @@ func TestOnlyKeptStoresPass(t *testing.T) {
 		assert.Contains(t, render(nil, withSecondaryVolume(storeType)),
 			"Carbonio 26.9 does not list the storage type of the volume old ("+storeType+") as supported")
 	}
-	for _, storeType := range []string{"S3", "s3", "LOCAL", "Local", "FileBlob", "FILE_BLOB"} {
+	for _, storeType := range []string{"S3", "s3", "LOCAL", "Local", "FileBlob", "FILE_BLOB", "Custom_S3", "CustomS3", "ScalityS3", "CEPH", "MINIO"} {
 		assert.Regexp(t, `^pass`, render(nil, withSecondaryVolume(storeType)), storeType)
-	}
-}
-
-// The notes of a release may name the types that it drops, without those that it keeps.
-func TestDroppedStoresNeedNoKeptStores(t *testing.T) {
-	known := platform.Releases
-	t.Cleanup(func() { platform.Releases = known })
-	platform.Releases = []platform.ReleaseChanges{{Release: platform.Release26_9, DroppedStores: []string{"EMC"}}}
-
-	for storeType, want := range map[string]string{"EMC": `^warn.*\n.*requires`, "Cloudian": `^pass`} {
-		outputs := storeOutputs(withStoreType(storeType), nil)
-		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.Release26_9, nil, outputs))
 	}
 }
 

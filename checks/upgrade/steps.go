@@ -7,7 +7,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/platform"
@@ -131,15 +130,15 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 	}
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
-		warning := manualStepsCheck.Warn(result, "Kafka",
+		// Zextras describes no migration, so it is not known whether the upgrade leaves Kafka working.
+		finding := manualStepsCheck.Unknown(result, "Kafka",
 			"Kafka still keeps its metadata in ZooKeeper, but Carbonio 25.9 uses KRaft and the upgrade playbook "+
 				"does not migrate it").
 			WithRemedy(checks.Fixf(
 				"Before the upgrade, ask Zextras how to migrate Kafka. Do not rerun the Kafka installation " +
 					"playbook, because it formats Kafka's storage.")).
 			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft"))
-		warning.Checklist = checklist.Item{Stage: checklist.Before, IsDangerous: true}
-		findings = append(findings, warning)
+		findings = append(findings, headline.Mark(finding, "Kafka still uses ZooKeeper", "Kafka no longer uses ZooKeeper"))
 	}
 	return findings
 }

@@ -84,17 +84,12 @@ func (s store) hasType(storeType string) bool {
 	return strings.EqualFold(strings.ReplaceAll(s.Type, "_", ""), storeType)
 }
 
-// mustMigrate reports whether the notes of a release name the store's type as one to migrate.
-func (s store) mustMigrate(change platform.ReleaseChanges) bool {
-	return slices.ContainsFunc(change.DroppedStores, s.hasType)
-}
-
-// isUnlisted reports whether a release lists the types that it keeps, and the store's type is not among them.
+// isUnlisted reports whether the store's type is not among those that a release keeps.
 func (s store) isUnlisted(change platform.ReleaseChanges) bool {
-	return len(change.KeptStores) > 0 && !slices.ContainsFunc(change.KeptStores, s.hasType)
+	return !slices.ContainsFunc(change.KeptStores, s.hasType)
 }
 
-// judgeStores returns a warning for the connectors and volumes whose type the upgrade does not keep.
+// judgeStores returns a failure for the connectors and volumes whose type the upgrade does not keep.
 func judgeStores(scope checks.Scope, result checks.LocalResult[[]store]) checks.Finding {
 	const target = "S3 connectors"
 
@@ -108,32 +103,17 @@ func judgeStores(scope checks.Scope, result checks.LocalResult[[]store]) checks.
 	}
 
 	stores, _ := result.Data() // The connectors prove a problem even if the volumes could not be read.
-	var toMigrate, unlisted []store
-	for _, candidate := range stores {
-		switch {
-		case slices.ContainsFunc(changes, candidate.mustMigrate):
-			toMigrate = append(toMigrate, candidate)
-		case slices.ContainsFunc(changes, candidate.isUnlisted):
-			unlisted = append(unlisted, candidate)
-		}
-	}
+	unlisted := xslices.Filter(stores, func(candidate store) bool { return slices.ContainsFunc(changes, candidate.isUnlisted) })
 
 	switch {
-	case len(toMigrate) > 0 && len(unlisted) > 0:
-		return storesCheck.Warn(result, target,
-			"Carbonio %s requires %s to be migrated to Standard S3, and does not list the storage type of %s as supported",
-			scope.Upgrade, describeStores(toMigrate), describeStores(unlisted))
-	case len(toMigrate) > 0:
-		return storesCheck.Warn(result, target,
-			"Carbonio %s requires %s to be migrated to Standard S3", scope.Upgrade, describeStores(toMigrate))
 	case len(unlisted) > 0:
-		return storesCheck.Warn(result, target,
+		return storesCheck.Fail(result, target,
 			"Carbonio %s does not list the storage type of %s as supported", scope.Upgrade, describeStores(unlisted))
 	case !result.Proof().IsComplete():
 		return storesCheck.UnknownFromProbe(result, target).
 			CausedBy(programs.Mailbox.Ref(result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
-	return storesCheck.Pass(result, target, "no S3 connectors need to be migrated")
+	return storesCheck.Pass(result, target, "Carbonio %s supports all storage types in use", scope.Upgrade)
 }
 
 // describeStores returns the first stores as a phrase, such as "the connector mail (EMC) and the volume old (SWIFT)".
@@ -166,6 +146,6 @@ func storeChanges(scope checks.Scope, node checks.Vantage) []platform.ReleaseCha
 	}
 
 	return xslices.Filter(scope.Upgrade.ChangesSince(installed), func(change platform.ReleaseChanges) bool {
-		return len(change.DroppedStores) > 0 || len(change.KeptStores) > 0
+		return len(change.KeptStores) > 0
 	})
 }

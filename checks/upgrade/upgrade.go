@@ -94,7 +94,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.dump_age",
 	Default: platform.Duration(24 * time.Hour),
-	Doc:     "Warn if the newest LDAP dump is older than this before an upgrade.",
+	Doc:     "Before an upgrade, the result is unknown if the newest LDAP dump is older than this.",
 	Unit:    "a duration such as 24h",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
@@ -206,9 +206,9 @@ var storesCheck = &checks.Check{
 	Title:    "The new release supports all configured storage types",
 	Headline: checks.Headline{Problem: "a storage type is not supported", Repair: "all storage types are supported"},
 	Why: "Mail and backups on an unsupported type of storage may be unavailable after the upgrade. Carbonio 26.9 " +
-		"supports local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require connectors for " +
-		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3. They do not mention the other types, such as " +
-		"Alibaba, Cloudian, EMC and Swift, so the check warns about every type that is neither local nor S3.",
+		"supports local storage, Standard S3 and Carbonio S3 for AWS. The upgrade itself migrates connectors for " +
+		"Custom S3, Scality, Ceph and MinIO. The release notes do not mention the other types, such as " +
+		"Alibaba, Cloudian, EMC and Swift, so these fail.",
 	Manual: "su - zextras -c 'carbonio powerstore s3Connector list'     # from 26.9\n" +
 		"su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'     # before 26.9\n" +
 		"su - zextras -c 'carbonio powerstore getAllVolumes' | grep -E 'name|storeType'",
@@ -292,7 +292,8 @@ var backupCheck = &checks.Check{
 	Title:    "A recent LDAP dump exists, and /bck has enough space for the upgrade backup",
 	Headline: checks.Headline{Problem: "the pre-upgrade backup is not ready", Repair: "the pre-upgrade backup is ready"},
 	Why: "Without an LDAP dump, you cannot roll back the LDAP upgrade. The upgrade playbook writes a dump and a copy of the " +
-		"configuration to /bck on each node. If that file system fills up, the upgrade stops and the node may stop working.",
+		"configuration to /bck on each node. If that file system fills up, the upgrade stops and the node may stop working. " +
+		"A missing or old dump is unknown and no failure, because yours may be elsewhere.",
 	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
 		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
 	Remedy: dumpLDAPRemedy,

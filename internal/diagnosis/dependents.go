@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -43,7 +44,7 @@ func (d *diagnosis) collectUnitFailures() unitFailures {
 
 // findListedCause returns the listed problem in whose incident v belongs, or nil.
 func (d *diagnosis) findListedCause(v *graph.Vertex, failures unitFailures) *graph.Vertex {
-	if v.Status == checks.Fail {
+	if v.Status == checks.Fail && !v.Marks.Has(mark.GuessesServices) {
 		return d.findListedRoot(v)
 	}
 

@@ -13,11 +13,9 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/model/fault"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
-	"carbonio-check/subjects"
 )
 
 const node = "svc1"
@@ -120,56 +118,4 @@ func TestDebugLogShowsWhatEachPassChanged(t *testing.T) {
 	assert.Regexp(t, `pass=rank of="a.disk svc1 from svc1" .*entry 1, which hurts users`, log.String())
 	assert.Regexp(t, `pass=publish of="a.unit svc1 from svc1" .*skip`, log.String())
 	assert.NotContains(t, log.String(), "wombat")
-}
-
-func TestWhatAWaiverCovers(t *testing.T) {
-	unit := failure("a.unit")
-	consequence := failure("a.page", unit).Shows(userservice.Webmail.Broken("down"))
-	symptom := consequence
-	symptom.IsSymptom = true
-	withTrait := func(trait mark.Trait) checks.Finding {
-		finding := consequence
-		finding.Marks.Add(trait)
-		return finding
-	}
-
-	isCovered := func(waivedCheck string, findings ...checks.Finding) bool {
-		d := newDiagnosis(findings...)
-		d.waivers = []checks.Waiver{newWaiver(t, waivedCheck)}
-		d.run(passes)
-		return d.result.Findings[0].Waived != nil
-	}
-
-	for name, test := range map[string]struct {
-		finding         checks.Finding
-		byName, byCause bool
-	}{
-		"a consequence":                   {consequence, true, false},
-		"a symptom that breaks a service": {symptom, false, true},
-		"an outage":                       {consequence.AsOutage(), false, false},
-		"an outage that can be planned":   {consequence.AsWaivableOutage(), true, false},
-		"what counts as a symptom":        {withTrait(mark.CountsAsSymptom), true, true},
-	} {
-		assert.Equal(t, test.byName, isCovered("a.page", test.finding), name)
-		assert.Equal(t, test.byCause, isCovered("a.unit", test.finding, unit), name)
-	}
-}
-
-func TestWaiverForAFormerMinimumIsNotStale(t *testing.T) {
-	suite, err := subjects.Assemble()
-	require.NoError(t, err)
-
-	warnsOfWaiver := func(pass checks.Finding) bool {
-		d := newDiagnosis(pass)
-		d.Suite = suite
-		d.waivers = []checks.Waiver{{Check: pass.Check.ID, Vantage: node, Accept: checks.Fail}}
-		d.run(passes)
-		return len(d.result.Incidents.Open) > 0
-	}
-
-	memory := newFinding(checks.Pass, "system.memory")
-	assert.True(t, warnsOfWaiver(memory))
-
-	memory.Marks.Add(mark.KeepsWaiver)
-	assert.False(t, warnsOfWaiver(memory))
 }

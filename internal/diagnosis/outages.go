@@ -11,7 +11,6 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/runkind"
-	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -37,7 +36,7 @@ func (d *diagnosis) keepOnlyOutages() {
 	urgent := xslices.Filter(problems, filter.isUrgent)
 	for _, problem := range urgent {
 		// A cause must not make the verdict worse, so only a failure that counts keeps its causes.
-		if problem.Stopped || problem.Status == checks.Fail && !d.IsIgnored(fault.RefOf(problem), problem.Vantage) {
+		if problem.Stopped || problem.Status == checks.Fail && !d.isIgnored(problem) {
 			filter.keepWithCauses(problem)
 		}
 	}
@@ -63,15 +62,13 @@ type outageFilter struct {
 
 // isUrgent reports whether a problem stays for its own sake.
 func (f outageFilter) isUrgent(problem *checks.Finding) bool {
-	hurts := func(effect userservice.Effect) bool { return harmOfEffect(effect) == hurtsUsers }
-
 	switch {
 	case !f.d.IsReported(*problem):
 		return false
 	case problem.Stopped, problem.Marks.Has(mark.SeveralLeaders):
 		return true
 	case outages.IsClusterCheck(problem.Check.ID), problem.Sums:
-		return slices.ContainsFunc(problem.Effects, hurts)
+		return availability.HarmsUsers(problem)
 	case len(problem.Effects) > 0:
 		return true
 	case outages.ReportsOnlyHarm(problem.Check.ID), f.d.showsLostStandby(problem):
@@ -112,7 +109,7 @@ func (f outageFilter) findCauses(problem *checks.Finding) []*checks.Finding {
 func (f outageFilter) keepConsequences(problems []*checks.Finding) {
 	isFolded := map[*checks.Finding]bool{}
 	folds := func(cause *checks.Finding) bool {
-		return isFolded[cause] || f.isKept[cause] && f.d.IsReported(*cause) && !f.d.hasWaiver(fault.RefOf(cause), cause.Vantage)
+		return isFolded[cause] || f.isKept[cause] && f.d.IsReported(*cause) && !f.d.hasWaiver(cause)
 	}
 
 	for isGrowing := true; isGrowing; {

@@ -11,7 +11,6 @@ import (
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/judge/impact"
-	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -35,8 +34,8 @@ var passes = []pass{
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.
 	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},
-	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
-	// is an outage, which no waiver can name.
+	// Before collect, whose modules ask the model what would stop. Before waivers, because harm to users is a failure,
+	// and needs a waiver with a target.
 	{name: "effects", run: (*diagnosis).modelPlatform},
 	// After connections and effects, which show what has stopped, and whether users notice.
 	{name: "outages", run: (*diagnosis).keepOnlyOutages},
@@ -122,7 +121,7 @@ func (d *diagnosis) modelPlatform() {
 	model := impact.New(d.Scope, judged.Findings(d.Outputs), clusters)
 	d.worstEffects = availability.Assess(model, judged.Findings(d.Outputs))
 	impact.Input.Set(&d.Scope.Inputs, model.WithVisibility(func(failure *checks.Finding) bool {
-		return d.IsReported(*failure) || d.IsIgnored(fault.RefOf(failure), failure.Vantage)
+		return d.IsReported(*failure) || d.isIgnored(failure)
 	}))
 }
 
@@ -133,6 +132,7 @@ func (d *diagnosis) collect() {
 
 	// The modules' conclusions may name addresses too.
 	owners.Resolve(d.Scope, []judged.Output{{Findings: findings}})
+	preinstall.MakeGuessesUnknown(findings) // The graph indexes the findings by status.
 	d.graph = graph.New(findings)
 	d.result.Clusters = redundancy.WithoutObstructedMembers(clusters)
 }

@@ -38,7 +38,7 @@ func harmOfEffect(effect userservice.Effect) harm {
 	switch {
 	case effect.Impact == userservice.OnRedundancy:
 		return costsRedundancy
-	case effect.State == userservice.Broken, effect.State == userservice.Degraded:
+	case effect.HarmsUsers():
 		return hurtsUsers
 	}
 	return harmsNeither

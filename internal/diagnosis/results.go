@@ -29,10 +29,10 @@ func (d *diagnosis) explainResults() {
 
 		*result.Finding = result.CausedBy(causes...)
 
-		// A warning, such as of late mail, can only guess which service is affected. So can a doubt. Its cause knows.
+		// A cause knows better than a guess or a doubt which services are affected.
 		if len(causes) > 0 {
 			result.Effects = xslices.Filter(result.Effects, func(effect userservice.Effect) bool {
-				return result.Status != checks.Warn && effect.State != userservice.NotSeen
+				return !result.Marks.Has(mark.GuessesServices) && effect.State != userservice.NotSeen
 			})
 		}
 	}

@@ -16,7 +16,9 @@ import (
 func newResult(status checks.Status, effect userservice.Effect) checks.Finding {
 	result := newFinding(status, "a.result").Shows(effect)
 	result.Marks.Add(mark.OnlyShowsResult)
-	result.MayBeConsequence = status == checks.Warn
+	if status == checks.Warn {
+		result.Marks.Add(mark.GuessesServices)
+	}
 	return result
 }
 
@@ -69,4 +71,5 @@ func TestLateMailSharesTheEntryOfTheQueuesWarning(t *testing.T) {
 	result := diagnose(late, queue)
 	require.Len(t, result.Incidents.Open, 1)
 	assert.Equal(t, "a.queue", result.Findings[result.Incidents.Open[0].Head.Finding].Check.ID)
+	assert.Equal(t, checks.Fail, result.Incidents.Open[0].Status)
 }

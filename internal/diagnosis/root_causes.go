@@ -21,7 +21,7 @@ import (
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
-// exceptions are a unit in transition, and a warning that sets MayBeConsequence, such as "no space left" in a log. A
+// exceptions are a unit in transition, a guess, and a warning that sets MayBeConsequence, such as "no space left" in a log. A
 // warning may also be a link in the chain; see [causes.PassesOn]. An outage, such as a lost quorum, is not hidden: it
 // names its root cause but stays a failure, unless all its causes are units in transition.
 //
@@ -108,7 +108,7 @@ func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
 	}
 
 	switch isReportedByGroup := v.Waivable && isGrouped; {
-	case !v.Stopped, isSymptom(v), isReportedByGroup:
+	case !v.Stopped, v.IsSymptom, isReportedByGroup:
 		v.IsFolded = true
 		v.Stopped = false
 		v.Waived = root.Waived
@@ -184,7 +184,7 @@ func (s causeSearch) formGroup(group *graph.Vertex, candidates []*graph.Vertex, 
 func (s causeSearch) ruleOutWaivedRoots(roots rootCauses) bool {
 	anyRuledOut := false
 	for _, v := range s.graph.Vertices {
-		if (v.Status == checks.Fail || v.IsInTransition()) && hasOwnWaiver(v) && roots[v] == nil && !s.isRuledOut[v] {
+		if v.Status != checks.Warn && hasOwnWaiver(v) && roots[v] == nil && !s.isRuledOut[v] {
 			s.isRuledOut[v] = true
 			anyRuledOut = true
 		}

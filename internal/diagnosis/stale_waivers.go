@@ -77,7 +77,7 @@ func (d *diagnosis) isWaivedCheckFullyJudged(waiver checks.Waiver) bool {
 }
 
 // areWaivedFindingsSkipped reports whether a waiver is for findings that do not apply. Such a waiver is not stale: it
-// was right when it was written, and may be needed again with other data or with an earlier release.
+// was right when it was written, and may be needed again with other data.
 //
 // A skip without a target stands for all targets of the check on its node. Most checks have such skips on the nodes
 // of other components, so these count only if the waiver is for those nodes alone.
@@ -89,8 +89,7 @@ func (d *diagnosis) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
 		}
 
 		switch {
-		case finding.Marks.Has(mark.KeepsWaiver) && waiver.Matches(*finding.Finding),
-			finding.Marks.Has(mark.HasTransientTargets):
+		case finding.Marks.Has(mark.HasTransientTargets):
 			return true
 		case finding.Status != checks.Skip:
 			isJudgedOnNode = true

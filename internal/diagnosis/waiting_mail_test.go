@@ -29,7 +29,7 @@ func TestWaitingMailIsRetriedOnceAndLast(t *testing.T) {
 	queue := marked(checks.Pass, "a.queue", mark.HasWaitingMail)
 	filter := failure("a.filter").Shows(userservice.IncomingMail.Broken("down"))
 	relay := failure("a.relay").Shows(userservice.OutgoingMail.Degraded("slow"))
-	warning := newFinding(checks.Warn, "a.share").Shows(userservice.OutgoingMail.Degraded("some"))
+	warning := newFinding(checks.Warn, "a.share").Shows(userservice.OutgoingMail.MayBeAffectedBy("some"))
 
 	assert.Equal(t, map[string][]string{"a.relay": {node}}, flushes(relay, filter, warning, failure("a.clock"), queue))
 	assert.Empty(t, flushes(filter), "no mail waits")

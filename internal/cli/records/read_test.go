@@ -43,6 +43,7 @@ func TestJudgeReleased(t *testing.T) {
 	corrected := map[string]string{
 		"directory.entries directory":   "unknown", // Release 0.1.0 did not observe entries that only some servers have.
 		"directory.tolerance directory": "skip",    // Release 0.1.0 counted a master whose replication was down as a spare.
+		"dns.mx example.com":            "skip",    // Release 0.1.0 did not ask where the MX records lead.
 		"postgres.paused postgres":      "fail",    // In release 0.1.0 this was a warning.
 	}
 	text, err := os.ReadFile(recorded + ".findings.txt")

@@ -31,7 +31,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 		header.Targets = remote.ListTargets(record.Scope, header.Asked, opts.Invocation.Servers)
 	}
 	header.Notes = append(noteLookalikeGroups(record.Scope.Topology.Inventory, judgement.Findings), header.Notes...)
-	header.NotChecked = append(listAbsentClusters(record, judgement), preinstall.ListOmissions(record.Scope, judgement.Findings)...)
+	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
 	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
 	header.Guess = preinstall.FindGuess(record.Scope, judgement.Findings, judgement.Incidents.Open)

@@ -127,12 +127,9 @@ var quarterEvents = []struct {
 			q.passDay(healthy)
 		},
 		want: []string{
-			// The first two are needless, but a waiver covers only the check that it names.
-			"PROBLEM mail.example.com: Files does not respond",
-			"PROBLEM mail.example.com: Files does not respond (since 29 Jan)",
 			"WARNING mail.example.com: a waiver expires on 19 Feb",
 			"PROBLEM mail.example.com: Files is stopped",
-			"OK mail.example.com: Files responds again (and 2 more)",
+			"OK mail.example.com: Files runs again (and 1 more)",
 		},
 	},
 	{

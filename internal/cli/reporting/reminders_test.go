@@ -11,8 +11,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/screen"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+	"carbonio-check/subjects"
 )
 
 const (
@@ -27,12 +30,21 @@ site: [{name: relay, command: [/bin/true], components: [mtaServers]}]
 `
 )
 
-// checkWithReminders returns a report whose probes have not seen the configuration.
+// checkWithReminders returns a report whose probes have not seen the configuration. It skips the other checks, because a
+// named subject that has no result is no mere reminder.
 func checkWithReminders(t *testing.T, mode, config string) report.Report {
 	t.Helper()
+	suite, err := subjects.Assemble()
+	require.NoError(t, err)
+	wanted, err := runner.Select(suite, []string{"storage.size", "s3.bucket", "loadbalancer", "certificate", "dns.dkim", "dns.outgoing", "mesh.token", "site"})
+	require.NoError(t, err)
+
+	checkIDs := xslices.Map(suite.Checks(), func(check *checks.Check) string { return check.ID })
+	others, err := runner.Select(suite, slices.DeleteFunc(checkIDs, wanted.Has))
+	require.NoError(t, err)
+
 	node := newNode{memoryGiB: 32, disks: []disk{{"/", 200, 190}}, config: config}
-	return node.check(t, mailstoreTopologies(t)[mode],
-		"storage.size", "s3.bucket", "loadbalancer", "certificate", "dns.dkim", "dns.outgoing", "mesh.token", "site")
+	return node.checkSelection(t, suite, mailstoreTopologies(t)[mode], runner.Selection{}.Without(others))
 }
 
 func belowVerdict(t *testing.T, r report.Report, term terminal.Terminal) string {
@@ -90,4 +102,22 @@ func TestJUnitSkipHasTheReasonOfTheMailstore(t *testing.T) {
 	var junit strings.Builder
 	require.NoError(t, report.WriteJUnit(&junit, r))
 	assert.Contains(t, junit.String(), `<skipped type="s3.bucket" message="not configured: s3`)
+}
+
+func TestANamedSubjectWithoutAResultIsUndetermined(t *testing.T) {
+	node := newNode{memoryGiB: 32, disks: []disk{{"/", 200, 190}}}
+	check := func(names ...string) report.Report { return node.check(t, mailstoreTopologies(t)["HA"], names...) }
+
+	assert.Equal(t, runner.VerdictPassed, check("storage.size").Verdict)
+	assert.Equal(t, runner.VerdictNothingChecked, check("s3", "kafka").Verdict)
+
+	r := check("storage.size", "s3")
+	assert.Equal(t, 3, r.ExitCode())
+	assert.Equal(t, report.NagiosUnknown, r.NagiosExitCode())
+
+	var page, junit strings.Builder
+	require.NoError(t, report.WriteTerminal(&page, r, terminal.Terminal{Width: 80, Brief: true}))
+	assert.Regexp(t, `UNDETERMINED .*: 1 subject not checked.* ! not checked: s3 \(not configured[^,]*$`, screen.Unwrap(page.String()))
+	require.NoError(t, report.WriteJUnit(&junit, r))
+	assert.Regexp(t, `name="s3.checked"[^>]*>\s*<error`, junit.String())
 }

@@ -68,7 +68,11 @@ func (n newNode) check(t *testing.T, topology platform.Topology, names ...string
 	require.NoError(t, err)
 	selection, err := runner.Select(suite, names)
 	require.NoError(t, err)
+	return n.checkSelection(t, suite, topology, selection)
+}
 
+func (n newNode) checkSelection(t *testing.T, suite checks.Suite, topology platform.Topology, selection runner.Selection) report.Report {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(n.config), 0o600))
 	loaded, err := config.Load(suite, path)
@@ -102,10 +106,19 @@ func (n newNode) host() checks.Host {
 	}
 }
 
+func (n newNode) judgeSizes(t *testing.T, topology platform.Topology) runner.Verdict {
+	t.Helper()
+	r := n.check(t, topology, "system.cpu", "system.memory", "storage.size")
+	if r.Verdict == runner.VerdictUndetermined && r.Summary.Unknown == 0 {
+		return runner.VerdictPassed // A profile without a disk leaves the subject storage unchecked.
+	}
+	return r.Verdict
+}
+
 func (n newNode) failsSizes(t *testing.T, topology platform.Topology) bool {
 	t.Helper()
-	verdict := n.check(t, topology, "system.cpu", "system.memory", "storage.size").Verdict
-	require.Contains(t, []runner.Verdict{runner.VerdictFailed, runner.VerdictPassed}, verdict)
+	verdict := n.judgeSizes(t, topology)
+	require.Contains(t, []runner.Verdict{runner.VerdictFailed, runner.VerdictPassed}, verdict, "%+v", n)
 	return verdict == runner.VerdictFailed
 }
 
@@ -119,10 +132,12 @@ func profilesOf(memoryGB, diskGB int) string {
 		memoryGB, diskGB, strings.Join(components, ", "))
 }
 
-func TestMailstoreSizesFailInEveryModeOrInNone(t *testing.T) {
+// While the roles are unknown, what only a mailstore fails for is undetermined.
+func TestMailstoreSizesPassInEveryModeOrInNone(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 103))
 	pick := func(values ...float64) float64 { return values[random.IntN(len(values))] }
 	topologies := mailstoreTopologies(t)
+	mta := topologyOf(t, "[mtaServers]\n"+newNodeName+"\n[applicationServers]\ncore.example.com\n")
 
 	outcomes := map[bool]int{}
 	for range 100 {
@@ -139,7 +154,13 @@ func TestMailstoreSizesFailInEveryModeOrInNone(t *testing.T) {
 		fails := node.failsSizes(t, topologies["single"])
 		outcomes[fails]++
 		for mode, topology := range topologies {
-			assert.Equal(t, fails, node.failsSizes(t, topology), "%s: %+v", mode, node)
+			verdict := node.judgeSizes(t, topology)
+			assert.Equal(t, fails, verdict != runner.VerdictPassed, "%s: %+v", mode, node)
+
+			hasRoles := len(topology.Nodes[0].Components) > 0 || topology.Inventory != nil
+			if fails && (hasRoles || node.config == "") {
+				assert.Equal(t, hasRoles || node.failsSizes(t, mta), verdict == runner.VerdictFailed, "%s: %+v", mode, node)
+			}
 		}
 	}
 	assert.Greater(t, min(outcomes[true], outcomes[false]), 20)
@@ -149,32 +170,32 @@ func TestFloors(t *testing.T) {
 	const videoProfile = "policy: {profiles: [{name: video, components: [videoServers], memory_gb: 3}, " +
 		"{name: mail, components: [mtaServers, applicationServers], cpus: 1}]}"
 	root := disk{"/", 200, 190}
-	waiver := func(check, target string) string {
-		return fmt.Sprintf("waivers: [{check: %s, target: %q, accept: warn, reason: a lab, until: 2999-01-01}]", check, target)
+	waiver := func(check, target, accept string) string {
+		return fmt.Sprintf("waivers: [{check: %s, target: %q, accept: %s, reason: a lab, until: 2999-01-01}]", check, target, accept)
 	}
 
 	for name, test := range map[string]struct {
 		node                     newNode
 		failsMailstore, failsMTA bool
 	}{
-		"one CPU only warns":          {newNode{memoryGiB: 5.5, disks: []disk{root}}, false, false},
-		"4 GB less 15 %":              {newNode{memoryGiB: 3.41, disks: []disk{root}}, true, false},
-		"less than that":              {newNode{memoryGiB: 3.39, disks: []disk{root}}, true, true},
-		"a shared disk adds up":       {newNode{memoryGiB: 16, disks: []disk{{"/", 200, 10.9}}}, true, true},
-		"to 11 GB":                    {newNode{memoryGiB: 16, disks: []disk{{"/", 200, 11}}}, false, false},
-		"a small /opt":                {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 5, 4.9}}}, true, true},
-		"that Carbonio will not use":  {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 1, 1}, {"/opt/zextras", 99, 99}}}, false, false},
-		"a small /usr":                {newNode{memoryGiB: 16, disks: []disk{root, {"/usr", 8, 2.9}}}, true, true},
-		"a small /var":                {newNode{memoryGiB: 16, disks: []disk{root, {"/var", 3, 2.9}}}, true, true},
-		"other disks do not count":    {newNode{memoryGiB: 16, disks: []disk{{"/", 20, 15}, {"/tmp", 99, 99}, {"/opt/other", 99, 99}}}, true, false},
-		"the packages are installed":  {newNode{memoryGiB: 2, disks: []disk{{"/", 9, 2}}, stage: stage.Unfinished}, false, false},
-		"the user's profiles":         {newNode{memoryGiB: 1.9, disks: []disk{{"/", 10, 6}}, config: profilesOf(2, 10)}, false, false},
-		"a profile for another role":  {newNode{memoryGiB: 2, disks: []disk{root}, config: videoProfile}, true, true},
-		"is not exceeded either":      {newNode{memoryGiB: 3, disks: []disk{root}, config: videoProfile}, false, false},
-		"a waiver for the memory":     {newNode{memoryGiB: 2, disks: []disk{root}, config: waiver("system.memory", "")}, false, false},
-		"a waiver for the size":       {newNode{memoryGiB: 16, disks: []disk{{"/", 9, 2}}, config: waiver("storage.size", "/")}, false, false},
-		"a waiver for the free space": {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 99, 1}}, config: waiver("storage.space", "/opt")}, false, false},
-		"but not of another disk":     {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 99, 1}}, config: waiver("storage.space", "/")}, true, true},
+		"one CPU only warns":         {newNode{memoryGiB: 5.5, disks: []disk{root}}, false, false},
+		"4 GB less 15 %":             {newNode{memoryGiB: 3.41, disks: []disk{root}}, true, false},
+		"less than that":             {newNode{memoryGiB: 3.39, disks: []disk{root}}, true, true},
+		"a shared disk adds up":      {newNode{memoryGiB: 16, disks: []disk{{"/", 200, 10.9}}}, true, true},
+		"to 11 GB":                   {newNode{memoryGiB: 16, disks: []disk{{"/", 200, 11}}}, false, false},
+		"a small /opt":               {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 5, 4.9}}}, true, true},
+		"that Carbonio will not use": {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 1, 1}, {"/opt/zextras", 99, 99}}}, false, false},
+		"a small /usr":               {newNode{memoryGiB: 16, disks: []disk{root, {"/usr", 8, 2.9}}}, true, true},
+		"a small /var":               {newNode{memoryGiB: 16, disks: []disk{root, {"/var", 3, 2.9}}}, true, true},
+		"other disks do not count":   {newNode{memoryGiB: 16, disks: []disk{{"/", 20, 15}, {"/tmp", 99, 99}, {"/opt/other", 99, 99}}}, true, false},
+		"the packages are installed": {newNode{memoryGiB: 2, disks: []disk{{"/", 9, 2}}, stage: stage.Unfinished}, false, false},
+		"the user's profiles":        {newNode{memoryGiB: 1.9, disks: []disk{{"/", 10, 6}}, config: profilesOf(2, 10)}, false, false},
+		"a profile for another role": {newNode{memoryGiB: 2, disks: []disk{root}, config: videoProfile}, true, true},
+		"is not exceeded either":     {newNode{memoryGiB: 3, disks: []disk{root}, config: videoProfile}, false, false},
+		"a waiver for the memory":    {newNode{memoryGiB: 2, disks: []disk{root}, config: waiver("system.memory", "", "fail")}, false, false},
+		"but only for a warning":     {newNode{memoryGiB: 2, disks: []disk{root}, config: waiver("system.memory", "", "warn")}, true, true},
+		"a waiver for the size":      {newNode{memoryGiB: 16, disks: []disk{{"/", 9, 2}}, config: waiver("storage.size", "/", "fail")}, false, false},
+		"a waiver for another check": {newNode{memoryGiB: 16, disks: []disk{root, {"/opt", 99, 1}}, config: waiver("storage.space", "/opt", "warn")}, true, true},
 	} {
 		mta := topologyOf(t, "[mtaServers]\n"+newNodeName+"\n[applicationServers]\ncore.example.com\n")
 		assert.Equal(t, test.failsMTA, test.node.failsSizes(t, mta), name)

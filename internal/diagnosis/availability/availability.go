@@ -5,7 +5,7 @@
 // impact. Once waivers and root causes are known, [Conclude] gives each service its state, and [MarkOutages]
 // counts each broken service as an outage.
 //
-// A state never changes the verdict. Only a failure can break a service, and that failure decides the exit status.
+// Whatever harms users is a failure, so that the exit status, the entries and the alerts agree.
 package availability
 
 import (
@@ -34,6 +34,11 @@ type Status struct {
 	Finding int
 	// NeedsTestAccount is set if the checks of a login have found neither evidence nor a problem.
 	NeedsTestAccount bool
+}
+
+// HarmsUsers reports whether the service is broken, or its users are affected.
+func (s Status) HarmsUsers() bool {
+	return userservice.Effect{State: s.State, Impact: s.Impact}.HarmsUsers()
 }
 
 // A Selection says which checks a run includes.

@@ -19,7 +19,8 @@ import (
 const maxNamedNodes = 4
 
 // Assess modifies the findings of the model in place. It replaces the effects that concern one member of a role with
-// what that member's loss means. It returns the worst effect on each service, whichever finding has it.
+// what that member's loss means, and makes a failure of each warning that harms users. It returns
+// the worst effect on each service, whichever finding has it.
 func Assess(model impact.Model, findings iter.Seq[*checks.Finding]) map[userservice.Service]userservice.Effect {
 	for finding := range findings {
 		if len(finding.Effects) > 0 {
@@ -46,9 +47,20 @@ func Assess(model impact.Model, findings iter.Seq[*checks.Finding]) map[userserv
 				}
 			}
 		}
-		markOutagesOfSymptoms(harms)
+	}
+
+	// Only the model knows whether another node takes over, so a judge cannot decide this.
+	for finding := range findings {
+		if finding.Status == checks.Warn && HarmsUsers(finding) {
+			finding.Status = checks.Fail
+		}
 	}
 	return worst
+}
+
+// HarmsUsers reports whether the finding shows that a service fails for some or all of its users.
+func HarmsUsers(finding *checks.Finding) bool {
+	return slices.ContainsFunc(finding.Effects, userservice.Effect.HarmsUsers)
 }
 
 // keepUnweighedEffects removes the effects for which the model's harms stand. A success through a member that has had a
@@ -72,31 +84,10 @@ func keepUnweighedEffects(model impact.Model, finding *checks.Finding) {
 			effect.Evidence = "some users are affected because " + effect.Evidence
 		case effect.State == userservice.NotSeen && model.HasPeers(effect):
 			effect.Evidence = withNode(effect.Evidence, effect.Node)
-		case effect.State == userservice.Broken && finding.IsSymptom:
-			*finding = finding.AsOutage()
 		}
 		kept = append(kept, effect)
 	}
 	finding.Effects = kept
-}
-
-// markOutagesOfSymptoms makes an outage of each symptom that breaks a service, if every member's loss is proven. Any other
-// failure that breaks a service can be planned, so it becomes an outage only after the waivers.
-func markOutagesOfSymptoms(harms []impact.Harm) {
-	outages := xslices.Filter(harms, func(harm impact.Harm) bool { return harm.Extent == impact.Everyone })
-
-	isInferred := map[*impact.Role]bool{}
-	for _, harm := range outages {
-		isInferred[harm.Role] = isInferred[harm.Role] || !harm.IsProven()
-	}
-
-	for _, harm := range outages {
-		for _, fault := range harm.Faults {
-			if fault.Finding.IsSymptom && !isInferred[harm.Role] {
-				*fault.Finding = fault.Finding.AsOutage()
-			}
-		}
-	}
 }
 
 func addEffect(finding *checks.Finding, effect userservice.Effect) {

@@ -63,9 +63,6 @@ func (r Run) findOwned(n *nodeSigns, state *nodeState, problems *causes.Findings
 	var owned []*checks.Finding
 	isOwned := map[*checks.Finding]bool{}
 	for _, finding := range explained {
-		// Releases up to 0.8.0 had a group for a slow node, whose waiver covered the members of its own check.
-		finding.Marks.AddFormerName(mark.Name{Check: finding.Check.ID, Target: servicesTarget(n.name)})
-
 		if groups := problems.Find(finding.Whole, checks.Fail, checks.Unknown, checks.Warn); len(groups) > 0 && groups[0].Sums {
 			finding = groups[0]
 		}

@@ -126,7 +126,7 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 		}
 
 		switch status := judged.OwnStatus(finding); {
-		case status == checks.Unknown, isAboutWrongName(finding):
+		case status == checks.Unknown && finding.Marks.Guess() == nil, isAboutWrongName(finding):
 			return reasonOf(finding)
 		case status == checks.Skip && finding.Marks.Omission() == nil: // A marked omission is listed already.
 			skipReason = cmp.Or(skipReason, reasonOf(finding))

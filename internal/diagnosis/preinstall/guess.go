@@ -1,6 +1,7 @@
 package preinstall
 
-// This file tells the user where the verdict rests on nodes or roles that nobody has stated.
+// This file handles the failures that rest on nodes or roles that nobody has stated. Such a guess neither fails a run, nor
+// hides a fault.
 
 import (
 	"slices"
@@ -9,7 +10,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/rolenames"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/hostlist"
@@ -17,71 +20,68 @@ import (
 	"carbonio-check/platform"
 )
 
+// MakeGuessesUnknown gives the status Unknown to each failure that is a guess, and to each group that has no other failure.
+func MakeGuessesUnknown(findings []checks.Finding) {
+	var failures []*checks.Finding
+	membersByGroup := map[checks.FindingRef][]*checks.Finding{}
+	for finding := range xslices.Pointers(findings) {
+		if finding.Status == checks.Fail {
+			failures = append(failures, finding)
+			membersByGroup[finding.Whole] = append(membersByGroup[finding.Whole], finding)
+		}
+	}
+
+	// A group may be a member of another.
+	var isGuess func(*checks.Finding) bool
+	isGuess = func(failure *checks.Finding) bool {
+		if members := membersByGroup[fault.RefOf(failure)]; failure.Sums && len(members) > 0 && xslices.All(members, isGuess) {
+			failure.Marks.SetGuess(*members[0].Marks.Guess())
+		}
+		return failure.Marks.Guess() != nil
+	}
+
+	for _, guess := range xslices.Filter(failures, isGuess) {
+		guess.Status = checks.Unknown
+	}
+}
+
 // A Guess is an assumption about the nodes or their roles on which the verdict depends. The zero value means that there is none.
 type Guess struct {
 	// Caveat is the line for below the verdict.
 	Caveat string
-	// Condition says when to repeat the run with Flag and its Value, as in "If the guess is right". They are empty if only
-	// an inventory can settle the guess.
-	Condition, Flag, Value string
+	// Condition says when to repeat the run with the Options, as in "If the guess is right". They are empty if only an
+	// inventory can settle the guess.
+	Condition string
+	Options   []Option
 }
 
-// FindGuess returns the guess because of which the run fails, or else the one because of which some failures are only warnings.
+// An Option is a flag of the command line, with its value.
+type Option struct{ Flag, Value string }
+
+var singleServerOption = Option{"--scenario", string(checks.SingleServer)}
+
+// FindGuess returns which entries would fail which servers, and the one command that settles all of them.
 func FindGuess(scope checks.Scope, findings []checks.Finding, entries []incident.Incident) Guess {
-	if guess, isDecisive := findGuessedFailures(scope, findings, entries); isDecisive {
-		return guess
-	}
-	return findLoweredFailures(scope, findings, entries)
-}
-
-// findGuessedFailures reports whether the run has failures, and all are about hosts that are only guessed to be nodes.
-func findGuessedFailures(scope checks.Scope, findings []checks.Finding, entries []incident.Incident) (Guess, bool) {
-	var hosts []string
+	var affected, roles, silentHosts []string
+	var needsNodes bool
+	numbers := map[string][]string{}
 	for _, entry := range entries {
 		for _, finding := range findingsOf(entry, findings) {
-			if finding.Status != checks.Fail {
-				continue
-			}
 			guess := finding.Marks.Guess()
-			if guess == nil {
-				return Guess{}, false
-			}
-			hosts = append(hosts, guess.Hosts...)
-		}
-	}
-	if hosts = xslices.SortedUnique(hosts); len(hosts) == 0 {
-		return Guess{}, false
-	}
-
-	guess := Guess{
-		Caveat:    "the verdict rests on the guess that Carbonio will also run on " + english.ListUpTo(hosts, maxNamedNodes),
-		Condition: "If it will not",
-		Flag:      "--scenario",
-		Value:     string(checks.SingleServer),
-	}
-	others := slices.DeleteFunc(platform.NodeNames(scope.Topology.Nodes), func(name string) bool { return slices.Contains(hosts, name) })
-	if len(others) > 1 {
-		guess.Flag, guess.Value = "-i", hostlist.Join(others)
-	}
-	return guess, true
-}
-
-// findLoweredFailures returns which warnings would fail which servers, and how to find out.
-func findLoweredFailures(scope checks.Scope, findings []checks.Finding, entries []incident.Incident) Guess {
-	var affected, roles []string
-	numbers := map[string][]string{}
-	for _, entry := range xslices.Filter(entries, isWarning) {
-		for _, finding := range findingsOf(entry, findings) {
-			guess := finding.Marks.Guess()
-			if guess == nil {
+			if guess == nil || entry.Status != checks.Unknown || judged.OwnStatus(finding) != checks.Unknown {
 				continue
 			}
 
 			servers := describeServers(guess.Roles)
 			affected = xslices.AppendMissing(affected, servers)
 			numbers[servers] = xslices.AppendMissing(numbers[servers], strconv.Itoa(entry.Number))
+			if finding.Cause == nil || finding.Original.Grouped { // A host whose address has a typo is silent too.
+				silentHosts = append(silentHosts, guess.SilentHosts...)
+			}
 			if len(guess.Roles) > 0 {
 				roles = xslices.AppendMissing(roles, rolenames.Word(guess.Roles[0]))
+			} else {
+				needsNodes = true
 			}
 		}
 	}
@@ -92,24 +92,43 @@ func findLoweredFailures(scope checks.Scope, findings []checks.Finding, entries 
 	wouldFail := strings.Join(xslices.Map(affected, func(servers string) string {
 		return english.Named("number", numbers[servers]) + " would fail " + servers
 	}), "; ")
+	if !soleserver.CanStateRoles(scope) {
+		return Guess{Caveat: wouldFail + ". The nodes and their components are not stated, so name them in an inventory (-i)"}
+	}
 
-	switch {
-	case !soleserver.CanStateRoles(scope):
-		return Guess{Caveat: wouldFail + ". The components are unknown, so name them in an inventory (-i)"}
-	case len(roles) > 0:
-		return Guess{
-			Caveat:    wouldFail + ", but the roles are unknown",
-			Condition: "If this node will have " + english.ByCount(len(roles), "that role", "those roles"),
-			Flag:      "--role",
-			Value:     strings.Join(roles, ","),
-		}
+	var unknowns, conditions []string
+	var options []Option
+	if needsNodes {
+		unknowns = append(unknowns, "the nodes are only a guess from /etc/hosts")
+		condition, option := settleNodes(scope, xslices.SortedUnique(silentHosts))
+		conditions = append(conditions, condition)
+		options = append(options, option)
+	}
+	if len(roles) > 0 && !slices.Contains(options, singleServerOption) { // A single server has every role.
+		unknowns = append(unknowns, "the roles are unknown")
+		conditions = append(conditions, "this node will have "+english.ByCount(len(roles), "that role", "those roles"))
+		options = append(options, Option{"--role", strings.Join(roles, ",")})
 	}
 	return Guess{
-		Caveat:    wouldFail + ", but the nodes are only a guess from /etc/hosts",
-		Condition: "If the guess is right",
-		Flag:      "-i",
-		Value:     hostlist.Join(platform.NodeNames(scope.Topology.Nodes)),
+		Caveat:    wouldFail + ", but " + strings.Join(unknowns, ", and "),
+		Condition: "If " + strings.Join(conditions, ", and "),
+		Options:   options,
 	}
+}
+
+// settleNodes returns the option that states the likeliest nodes, and the condition under which it is right.
+func settleNodes(scope checks.Scope, silentHosts []string) (condition string, option Option) {
+	nodes := platform.NodeNames(scope.Topology.Nodes)
+	others := xslices.Filter(nodes, func(name string) bool { return !slices.Contains(silentHosts, name) })
+	withoutSilent := "Carbonio will not run on " + english.ListUpTo(silentHosts, maxNamedNodes)
+
+	switch {
+	case len(others) == 1 && soleserver.IsScenarioGuessed(scope, scope.Self().Node):
+		return withoutSilent, singleServerOption
+	case len(others) > 1 && len(silentHosts) > 0:
+		return withoutSilent, Option{"-i", hostlist.Join(others)}
+	}
+	return "the guess is right", Option{"-i", hostlist.Join(nodes)}
 }
 
 // describeServers returns a noun phrase for the servers that have one of the roles.

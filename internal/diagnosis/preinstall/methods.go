@@ -43,10 +43,10 @@ func listMethods(scope checks.Scope) []Method {
 	return []Method{Ansible, Manual}
 }
 
-// isStoppedBy reports whether the finding is an open warning that rules out the method.
+// isStoppedBy reports whether the finding is an open warning or guess that rules out the method.
 func (m Method) isStoppedBy(scope checks.Scope, finding *checks.Finding) bool {
-	isOpenWarning := finding.Status == checks.Warn && finding.Waived == nil
-	return isOpenWarning && finding.Marks.Has(stoppingTraits[m]) && scope.Vantage(finding.Vantage).Phase == checks.Preinstall
+	isLenient := finding.Status == checks.Warn || finding.Status == checks.Unknown && finding.Marks.Guess() != nil
+	return isLenient && finding.Waived == nil && finding.Marks.Has(stoppingTraits[m]) && scope.Vantage(finding.Vantage).Phase == checks.Preinstall
 }
 
 // ListFailingMethods returns the ways of installing that open warnings rule out. Failures are left out, because the
@@ -88,7 +88,21 @@ func RequireOneMethod(scope checks.Scope, g *graph.Graph) {
 		required, reason = Manual, Ansible.Describe()+" will fail too; see "+english.List(failing[0].Checks)
 	}
 
-	for _, finding := range findings {
+	// If only some roles lack a way, the outcome is a guess too.
+	isForRoles := func(finding *checks.Finding) bool {
+		return finding.Marks.Guess() != nil && len(finding.Marks.Guess().Roles) > 0
+	}
+	ofEveryRole := slices.DeleteFunc(slices.Clone(findings), isForRoles)
+	if len(listFailingMethods(scope, ofEveryRole)) < len(failing) {
+		for _, finding := range xslices.Filter(findings, isForRoles) {
+			if Ansible.isStoppedBy(scope, finding) || Manual.isStoppedBy(scope, finding) {
+				finding.Status = checks.Unknown
+			}
+		}
+		return
+	}
+
+	for _, finding := range ofEveryRole {
 		if required.isStoppedBy(scope, finding) {
 			finding.Status = checks.Fail
 			finding.Message = checks.Textf("%s (%s)", finding.Message, reason)

@@ -25,10 +25,10 @@ func FindPeerOrigin(scope checks.Scope) PeerOrigin {
 		scope.Vantages = []checks.Vantage{self}
 	}
 
-	switch topology := scope.Topology; {
+	switch {
 	case soleserver.IsScenarioGuessed(scope, self.Node):
 		return PeersGuessed
-	case topology.Assumed != "" && topology.Discovery == nil && len(topology.Nodes) > 1:
+	case soleserver.AreNodesGuessed(scope):
 		return PeersFromHostsFile
 	}
 	return PeersKnown

@@ -1,7 +1,6 @@
 package preinstall
 
 import (
-	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -9,6 +8,7 @@ import (
 	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
@@ -23,8 +23,6 @@ type Reminder struct {
 	Reason string `json:"reason"`
 	// Hint says how to check it.
 	Hint string `json:"hint,omitempty"`
-	// FailsOn is set if it was tried, and lists the nodes that cannot use it.
-	FailsOn []string `json:"fails_on,omitempty"`
 }
 
 // laterSettings lists the settings whose checks need a running Carbonio.
@@ -53,7 +51,6 @@ func ListReminders(scope checks.Scope, findings []checks.Finding) []Reminder {
 		l.findingsByCheck[id] = append(l.findingsByCheck[id], &findings[i])
 	}
 
-	l.addNodesWithoutBucket(findings)
 	l.addMarked(findings)
 	l.addCertificate()
 	if remote.IsRun(scope) {
@@ -86,9 +83,7 @@ func (l *reminderList) isConfigured(key string) bool {
 	return isSet
 }
 
-func wasTried(finding *checks.Finding) bool {
-	return judged.OwnStatus(finding) != checks.Skip || finding.Marks.Has(mark.OtherNodeMayServe)
-}
+func wasTried(finding *checks.Finding) bool { return judged.OwnStatus(finding) != checks.Skip }
 
 func (l *reminderList) hasRun(checkID string) bool {
 	return slices.ContainsFunc(l.findingsByCheck[checkID], wasTried)
@@ -102,33 +97,19 @@ func (l *reminderList) hasFindingFor(checkID, target string) bool {
 	return slices.ContainsFunc(l.findingsByCheck[checkID], func(f *checks.Finding) bool { return f.Target == target })
 }
 
-func (l *reminderList) addNodesWithoutBucket(findings []checks.Finding) {
-	reminder := Reminder{Name: "the S3 bucket", Reason: "only mailstores need it", Hint: `the subject "s3" shows why`}
-	for i := range findings {
-		if finding := &findings[i]; finding.Marks.Has(mark.OtherNodeMayServe) && judged.OwnStatus(finding) == checks.Skip {
-			reminder.Check = cmp.Or(reminder.Check, finding.Check.ID)
-			reminder.FailsOn = append(reminder.FailsOn, finding.Vantage)
-		}
-	}
-
-	if reminder.FailsOn = xslices.SortedUnique(reminder.FailsOn); len(reminder.FailsOn) > 0 {
-		l.reminders = append(l.reminders, reminder)
-	}
-}
-
 // addMarked adds the judges' reminders, unless another node has checked what one has skipped.
 func (l *reminderList) addMarked(findings []checks.Finding) {
-	isSeen := map[mark.Name]bool{}
+	isSeen := map[checks.FindingRef]bool{}
 	for i := range findings {
 		finding := &findings[i]
-		name, reminder := mark.Name{Check: finding.Check.ID, Target: finding.Target}, finding.Marks.Reminder()
+		name, reminder := fault.RefOf(finding), finding.Marks.Reminder()
 		if reminder == nil || isSeen[name] {
 			continue
 		}
 
 		isSeen[name] = true
-		if wasTried(finding) || !l.hasRunFor(name.Check, name.Target) {
-			l.add(name.Check, *reminder)
+		if wasTried(finding) || !l.hasRunFor(name.Check(), name.Target()) {
+			l.add(name.Check(), *reminder)
 		}
 	}
 }

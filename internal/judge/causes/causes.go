@@ -101,11 +101,13 @@ func (x *Index[P]) HeadingWarnings(effect P) []P {
 }
 
 // Explanations yields the causes of the effect that are failures, or units that are starting or stopping, if counts returns
-// true for them. Last come the failures that a warning passes on; see [PassesOn].
+// true for them. A failure that is only a guess explains no certain one. Last come the failures that a warning
+// passes on; see [PassesOn].
 func (x *Index[P]) Explanations(effect P, counts func(P) bool) iter.Seq[P] {
 	explains := func(cause P) bool {
 		finding := x.findingOf(cause)
-		return cause != effect && (finding.Status == checks.Fail || finding.Marks.Has(mark.InTransition)) && counts(cause)
+		isGuessed := finding.Marks.Guess() != nil && x.findingOf(effect).Status != checks.Fail
+		return cause != effect && (finding.Status == checks.Fail || finding.Marks.Has(mark.InTransition) || isGuessed) && counts(cause)
 	}
 	passesOn := func(warning P) bool { return PassesOn(x.findingOf(warning)) }
 

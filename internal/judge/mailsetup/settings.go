@@ -40,8 +40,8 @@ var PublicName = &checks.Setting[string]{
 // PublicAddress is the address at which the Internet reaches the platform.
 var PublicAddress = &checks.Setting[string]{
 	Key: "public_address",
-	Doc: "The address at which the Internet reaches a single server. Set it behind NAT or with split DNS. Its PTR record must " +
-		"then be correct, unless mail_addresses names other source addresses. By default, the address is taken from " +
+	Doc: "The address at which the Internet reaches the platform. Set it behind NAT or with split DNS. The MX record must then lead there, and " +
+		"its PTR record must be correct, unless mail_addresses names other source addresses. By default, a single server's address is taken from " +
 		"mail_addresses, the network interfaces or the server's A record.",
 	Unit:   "an address",
 	Sample: "203.0.113.124",

@@ -149,19 +149,18 @@ func (m Minimum) DescribeRoles() string {
 	return "this node's components"
 }
 
-// Complete returns a finding on the node's size with what follows from the origin of the minimum. A warning says how to
-// name unknown roles. A pass is marked if another edition or role could need more.
+// Complete returns a finding on the node's size. If the roles are unknown, a warning says how to name them.
 func (m Minimum) Complete(finding checks.Finding) checks.Finding {
-	switch {
-	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
-		finding.Marks.Add(mark.KeepsWaiver)
-	case m.HasUnknownRoles && finding.Status == checks.Warn:
-		return m.WithHowToNameRoles(finding)
+	if m.HasUnknownRoles && finding.Status == checks.Warn {
+		return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(m.howToNameRoles))
 	}
 	return finding
 }
 
-// WithHowToNameRoles returns a problem that only some roles have. If the roles are unknown, its fix says how to name them.
-func (m Minimum) WithHowToNameRoles(finding checks.Finding) checks.Finding {
-	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(m.howToNameRoles))
+// ForMailstore returns a problem that only a mailstore has. If the roles are unknown, it is a guess.
+func (m Minimum) ForMailstore(finding checks.Finding) checks.Finding {
+	if m.howToNameRoles == nil {
+		return finding
+	}
+	return soleserver.AsGuess(finding, mark.Guess{Roles: []platform.Component{platform.ComponentMailstore}}, m.howToNameRoles)
 }

@@ -1,11 +1,8 @@
 package soleserver
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/platform"
 )
 
 // These inputs widen the probes of a node whose roles are unknown.
@@ -56,7 +53,7 @@ func IsAlone(scope checks.Scope) bool {
 // CanStateRoles reports whether the run can be repeated with --role, because it has examined one node.
 func CanStateRoles(scope checks.Scope) bool { return len(scope.Vantages) == 1 }
 
-// HowToNameRoles returns the end of the remedy for a warning that [MayBe] makes necessary.
+// HowToNameRoles returns the end of the remedy for a problem that [MayBe] makes necessary.
 func HowToNameRoles(scope checks.Scope) checks.Remedy {
 	switch {
 	case !CanStateRoles(scope):
@@ -84,33 +81,4 @@ func InventoryReminder(name string) mark.Reminder {
 // WithHowToNameRoles returns the finding with [HowToNameRoles] at the end of its remedy.
 func WithHowToNameRoles(scope checks.Scope, finding checks.Finding) checks.Finding {
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(HowToNameRoles(scope)))
-}
-
-// AsWarning returns a problem that only the given roles have as a warning that says how to name the roles. Without roles,
-// the problem is one of every platform with several nodes. The remedy is left to a person. A finding that is no problem
-// is returned unchanged.
-func AsWarning(scope checks.Scope, finding checks.Finding, roles ...platform.Component) checks.Finding {
-	if finding.Status != checks.Fail && finding.Status != checks.Warn {
-		return finding
-	}
-
-	if finding.Status == checks.Fail {
-		finding.Status = checks.Warn
-		finding.MayBeConsequence = true
-		finding.Marks.SetGuess(mark.Guess{Roles: roles})
-	}
-
-	finding.Remedy = slices.Clone(finding.Remedy)
-	for i := range finding.Remedy {
-		finding.Remedy[i].Automation = nil
-	}
-	return WithHowToNameRoles(scope, finding)
-}
-
-// AsSkip returns a problem with the trait [mark.OtherNodeMayServe] as a skip that keeps its message and that trait.
-func AsSkip(problem checks.Finding) checks.Finding {
-	role := problem.Check.Components[0].Title()
-	skip := problem.Check.Skip(checks.Inferred(problem.Vantage), problem.Target, "%s; this matters only for the %s role", problem.Message, role)
-	skip.Marks.Add(mark.OtherNodeMayServe)
-	return skip
 }

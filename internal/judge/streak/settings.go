@@ -8,13 +8,13 @@ import (
 // These are the thresholds of [Streak.Grade]. The module mail registers them.
 var (
 	RepeatedFailures = NewCountSetting("policy.mail_repeated_failures", 3, 1, "attempts",
-		"Warn if this many messages or logins have failed since the last success. With another value, retries count too.")
+		"Fail, and call the service degraded, if this many messages or logins have failed since the last success. With another value, retries count too.")
 	FailedAttempts = NewCountSetting("policy.mail_failed_attempts", 10, 1, "attempts",
-		"Fail if this many attempts to deliver mail or to log in have failed since the last success. "+
-			"With the default, they must be errors for three messages, and five lost messages fail too.")
+		"Call the service broken if this many attempts to deliver mail or to log in have failed since the last success. "+
+			"With the default, they must be errors for three messages, and five lost messages are enough too.")
 	FailedPeople = NewCountSetting("policy.mail_failed_recipients", 3, 1, "recipients",
 		"The failed attempts in policy.mail_failed_attempts must be for at least this many recipients or accounts. "+
-			"Otherwise the result is a warning.")
+			"Otherwise the service is only degraded.")
 )
 
 // NewCountSetting returns a setting that limits a number of things, such as "messages".

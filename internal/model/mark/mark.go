@@ -76,6 +76,8 @@ const (
 	// OnlyShowsResult marks the problem of a test that does what a user does. It knows no cause, so any failure that harms
 	// the same service may be that.
 	OnlyShowsResult Trait = "only shows the result"
+	// GuessesServices marks such a problem if it cannot tell which services are affected, as with late mail. Its cause can.
+	GuessesServices Trait = "guesses the services"
 	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
 	SparesClusters Trait = "spares the clusters"
 	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
@@ -95,19 +97,6 @@ const (
 	NoCandidate Trait = "is no candidate"
 	// AboutWaiver marks a warning that is about a waiver, and not about the check under which it is reported.
 	AboutWaiver Trait = "about a waiver"
-)
-
-// The traits that keep the waivers which were written for earlier releases at their exit status.
-const (
-	// CountsAsSymptom marks a problem that is covered with its causes, although a waiver can also name it. Release 0.4.0 did not
-	// report it, so its waivers name only those causes.
-	CountsAsSymptom Trait = "counts as a symptom"
-	// KeepsWaiver marks a pass for which an earlier release may have reported a problem, by mistake or by asking for a larger
-	// size. Its waiver is not reported as stale, which would fail a run with --fail-on warn.
-	KeepsWaiver Trait = "keeps a waiver"
-	// WasWarning marks a failure that a waiver for a warning covers. Earlier releases only warned: up to 0.8.0 of lines that
-	// cloud-init removes, up to 0.7.0 of most sizes below the floors, and up to 0.6.0 of a mynetworks without the node.
-	WasWarning Trait = "was a warning"
 )
 
 // A PublicCertificate is what a request to the public name has got.
@@ -132,9 +121,6 @@ type Reminder struct {
 	Name, Reason, Hint string
 }
 
-// A Name identifies a finding among those of one node.
-type Name struct{ Check, Target string }
-
 // An Obstacle names the failure that refutes a promise of redundancy.
 type Obstacle struct {
 	Check, Target string
@@ -155,12 +141,11 @@ type Revision struct {
 	Finding any
 }
 
-// A Guess tells how the status of a finding depends on nodes or roles that the user has not stated. A warning would be a
-// failure if they were stated. A failure would be none if the guessed hosts were no nodes.
+// A Guess marks a problem that exists only if the platform has nodes or roles that the user has not stated. The diagnosis
+// makes such a failure unknown.
 type Guess struct {
-	// Roles are those for which a warning would be a failure. If there are none, it would be one on every platform of
-	// several nodes.
+	// Roles are those that have the problem. If there are none, it depends on which hosts are nodes.
 	Roles []platform.Component
-	// Hosts are those that a failure is about, and that only /etc/hosts suggests to be nodes.
-	Hosts []string
+	// SilentHosts do not respond, and so are probably no nodes.
+	SilentHosts []string
 }

@@ -37,7 +37,6 @@ type content struct {
 	usedUnit        string
 	closedPorts     []int
 	lostSpares      []Spare
-	formerNames     []Name
 	crashLines      map[string][]string
 	uptimes         map[string]time.Duration
 
@@ -115,15 +114,6 @@ func (s Set) DecidingChecks() []string { return s.read().decidingChecks }
 
 // SetDecidingChecks sets the IDs of those checks.
 func (s *Set) SetDecidingChecks(checkIDs ...string) { s.detach().decidingChecks = checkIDs }
-
-// FormerNames returns the findings as which earlier releases reported the same fault. Their waivers cover this finding.
-func (s Set) FormerNames() []Name { return s.read().formerNames }
-
-// AddFormerName adds such a finding.
-func (s *Set) AddFormerName(name Name) {
-	c := s.detach()
-	c.formerNames = append(slices.Clip(c.formerNames), name)
-}
 
 // Guess returns nil unless the finding's status depends on nodes or roles that the user has not stated.
 func (s Set) Guess() *Guess { return s.read().guess }

@@ -21,7 +21,7 @@ func TestAChangeLeavesTheCopiesAsTheyAre(t *testing.T) {
 	first.SetObstacle(&mark.Obstacle{Check: "network.port"})
 	first.SetLayout(mark.Layout{HealthyInstances: []mark.Instance{{Node: "a"}}})
 	second.AddFault(mark.Fault{Node: "second"})
-	second.Add(mark.CountsAsSymptom)
+	second.Add(mark.TooBusy)
 
 	assert.Equal(t, "first", first.Faults()[3].Node)
 	assert.True(t, first.Has(mark.EndsOtherUse))

@@ -79,12 +79,18 @@ type Effect struct {
 	Impact Impact
 }
 
+// HarmsUsers reports whether the service fails for some or all of its users. A lost standby harms nobody.
+func (e Effect) HarmsUsers() bool {
+	return e.State == Broken || e.State == Degraded && e.Impact != OnRedundancy
+}
+
 // Works returns the effect that the service was seen to work at the given time.
 func (s Service) Works(at time.Time, format string, args ...any) Effect {
 	return Effect{Service: s, State: Works, Evidence: fmt.Sprintf(format, args...), At: at}
 }
 
-// Degraded returns the effect that the service fails for some of its users or destinations.
+// Degraded returns the effect that the service fails for some of its users or destinations. The diagnosis makes a
+// warning with this effect a failure.
 func (s Service) Degraded(format string, args ...any) Effect {
 	return Effect{Service: s, State: Degraded, Evidence: fmt.Sprintf(format, args...)}
 }

@@ -1,0 +1,86 @@
+package preinstall
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+func guessedFailure(target string, guess mark.Guess) checks.Finding {
+	failure := checks.Finding{Check: &checks.Check{ID: "a.check"}, Target: target, Status: checks.Fail}
+	failure.Marks.SetGuess(guess)
+	return failure
+}
+
+func TestAGroupIsAGuessOnlyIfAllItsFailuresAre(t *testing.T) {
+	group := checks.Finding{Check: &checks.Check{ID: "a.check"}, Target: "all", Status: checks.Fail}.AsGroup()
+	guess := guessedFailure("printer", mark.Guess{}).InGroup(group)
+	certain := checks.Finding{Check: group.Check, Target: "self", Status: checks.Fail}.InGroup(group)
+
+	statuses := func(findings ...checks.Finding) []checks.Status {
+		MakeGuessesUnknown(findings)
+		return xslices.Map(findings, func(finding checks.Finding) checks.Status { return finding.Status })
+	}
+	assert.Equal(t, []checks.Status{checks.Unknown, checks.Unknown}, statuses(group, guess))
+	assert.Equal(t, []checks.Status{checks.Fail, checks.Unknown, checks.Fail}, statuses(group, guess, certain))
+}
+
+func newGuessedScope() checks.Scope {
+	const hosts = "10.0.0.1 a.example.com\n10.0.0.2 b.example.com\n10.0.0.3 c.example.com\n10.0.0.4 d.example.com\n"
+	return checks.Scope{
+		Topology: platform.TopologyWithoutInventory("a.example.com", nil, platform.ParseHosts(hosts)),
+		Vantages: []checks.Vantage{{Node: "a.example.com", Phase: checks.Preinstall}},
+	}
+}
+
+func TestAHostWithAMistypedAddressStaysInTheList(t *testing.T) {
+	ping := guessedFailure("ping", mark.Guess{SilentHosts: []string{"d.example.com"}})
+	ping.Status, ping.Cause, ping.Original = checks.Skip, new(ping.Check.Ref("address")), &checks.OriginalVerdict{Status: checks.Unknown}
+	findings := []checks.Finding{guessedFailure("address", mark.Guess{}), ping}
+	MakeGuessesUnknown(findings)
+
+	guess := FindGuess(newGuessedScope(), findings, []incident.Incident{{Number: 1, Status: checks.Unknown, Blocked: []int{1}}})
+	assert.Equal(t, []Option{{"-i", "a.example.com,b.example.com,c.example.com,d.example.com"}}, guess.Options)
+}
+
+func TestOneCommandSettlesAllGuesses(t *testing.T) {
+	guessed := newGuessedScope()
+	withRoles := guessed
+	withRoles.Topology = guessed.Topology.WithStatedRoles("a.example.com", []platform.Component{platform.ComponentMTA})
+
+	silent := func(host string) mark.Guess { return mark.Guess{SilentHosts: []string{host + ".example.com"}} }
+	ofMTA := mark.Guess{Roles: []platform.Component{platform.ComponentMTA}}
+	allNodes := Option{"-i", "a.example.com,b.example.com,c.example.com,d.example.com"}
+
+	for name, test := range map[string]struct {
+		scope   checks.Scope
+		guesses []mark.Guess
+		want    []Option
+	}{
+		"no guess":                    {guessed, nil, nil},
+		"a wrong record":              {guessed, []mark.Guess{{}}, []Option{allNodes}},
+		"a role":                      {guessed, []mark.Guess{ofMTA}, []Option{{"--role", "mta"}}},
+		"both":                        {guessed, []mark.Guess{{}, ofMTA}, []Option{allNodes, {"--role", "mta"}}},
+		"two strangers":               {guessed, []mark.Guess{silent("c"), silent("d")}, []Option{{"-i", "a.example.com,b.example.com"}}},
+		"only strangers":              {guessed, []mark.Guess{silent("b"), silent("c"), silent("d"), ofMTA}, []Option{singleServerOption}},
+		"the roles need another node": {withRoles, []mark.Guess{silent("b"), silent("c"), silent("d")}, []Option{allNodes}},
+	} {
+		var findings []checks.Finding
+		var entries []incident.Incident
+		for i, guess := range test.guesses {
+			findings = append(findings, guessedFailure("", guess))
+			entry := incident.Incident{Number: i + 1, Status: checks.Unknown}
+			entry.Head.Finding = i
+			entries = append(entries, entry)
+		}
+
+		MakeGuessesUnknown(findings)
+		assert.Equal(t, test.want, FindGuess(test.scope, findings, entries).Options, name)
+	}
+}
