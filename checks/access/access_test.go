@@ -158,9 +158,12 @@ func singleServerScope() checks.Scope {
 
 // judge probes the server, and returns the finding of a check on a target.
 func (s *testServer) judge(t *testing.T, check *checks.Check, target string) checks.Finding {
-	// Only the probes of this check run.
+	// Only the probes of this check run, and those of the check with which it shares the logins.
 	module := *Module
 	module.Checks = []*checks.Check{check}
+	if check == webmailCheck {
+		module.Checks = append(module.Checks, clientsCheck)
+	}
 	findings := checkstest.ObserveAndJudge(t, &module, singleServerScope(), s.host(t))
 
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == check && f.Target == target })
