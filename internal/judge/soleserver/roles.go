@@ -39,11 +39,6 @@ func IsScenarioGuessed(scope checks.Scope, node string) bool {
 	return HasGuessedPeers(scope, node) && checks.ScenarioSetting.Value(scope) == "" && len(scope.Vantages) == 1
 }
 
-// IsListFromHostsFile reports whether --role has made the hosts in /etc/hosts a list of names.
-func IsListFromHostsFile(scope checks.Scope) bool {
-	return scope.Topology.HostList != nil && scope.Topology.Assumed != ""
-}
-
 // IsAlone reports whether the topology has one node, which is not known to need others.
 func IsAlone(scope checks.Scope) bool {
 	nodes := scope.Topology.Nodes
