@@ -127,7 +127,8 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	}
 	if guess := marks.Guess(); guess != nil {
 		roles := xslices.Map(guess.Roles, platform.Component.Title)
-		p.add("rests on a guess", cmp.Or(strings.Join(slices.Concat(roles, guess.SilentHosts), ", "), "several nodes"))
+		nodes := cmp.Or(textIf(guess.IsOfLoneServer, "no other node"), "several nodes")
+		p.add("rests on a guess", cmp.Or(strings.Join(slices.Concat(roles, guess.SilentHosts), ", "), nodes))
 	}
 	p.add("bytes",
 		textIf(marks.OccupiedBytes() > 0, fmt.Sprintf("%d occupied", marks.OccupiedBytes())),

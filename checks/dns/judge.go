@@ -7,8 +7,16 @@ import (
 	"carbonio-check/checks"
 )
 
-// judge judges the DNS observations of each node, and then the differences between the nodes.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	findings := judgeRecords(scope, observations)
+	if server := findSingleServer(scope); server != nil && !server.isCertain {
+		markFailuresOfOneScenario(server, observations, findings)
+	}
+	return findings, nil
+}
+
+// judgeRecords judges the DNS observations of each node, and then the differences between the nodes.
+func judgeRecords(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	tally := scope.NewTally()
 	setup := observedMailSetup(scope, observations)
 	vantages := collectProbingNodes(scope, observations, setup)
@@ -55,7 +63,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	nodeRecords.reportZoneGaps(scope.Topology)
 	tally.Add(judgeForwardLookupConsistency(scope.Topology, vantages)...)
-	return tally.Findings(), nil
+	return tally.Findings()
 }
 
 // findProbingNode returns the named node, or one without any answers if it has probed no resolver.

@@ -95,7 +95,7 @@ func (v probingNode) failDisputedAddress(node platform.Node, replies []resolverR
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name))
 	finding = headline.Mark(finding, "the hosts file and DNS disagree", "the hosts file and DNS agree again")
 
-	// If the node is only a guess, this becomes a warning, which still explains why the node does not respond.
+	// If the node is only a guess, this becomes unknown, and still explains why the node does not respond.
 	finding.Marks.Add(mark.HeadsItsEffects)
 	return fault.DisputedAddress.On(node.Name).Mark(finding)
 }

@@ -590,6 +590,44 @@ func TestSingleServer(t *testing.T) {
 	}
 }
 
+// Each case gets a healthy neighbour in /etc/hosts, so that the server may be one of two nodes.
+func TestAGuessedScenarioNeitherFailsNorHidesAFailure(t *testing.T) {
+	for name, test := range serverCases {
+		_, domain, hasDomain := strings.Cut(cmp.Or(test.hostname, serverName), ".")
+		if test.isInstalled || test.moreHosts != "" || !hasDomain {
+			continue
+		}
+
+		t.Run(name, func(t *testing.T) {
+			neighbour := "old." + domain
+			changes := fakedns.Zone{neighbour: records("A 10.0.0.5"), fakedns.ReverseName("10.0.0.5"): records("PTR " + neighbour + ".")}
+			maps.Copy(changes, test.changes)
+			test.changes, test.moreHosts = changes, "10.0.0.5 "+neighbour+"\n"
+
+			statusesAs := func(scenario checks.Scenario) []checks.Status {
+				stated := test
+				stated.settings = checks.Settings{"scenario": string(scenario)}
+				maps.Copy(stated.settings, test.settings)
+				if scenario == checks.SingleServer {
+					stated.moreHosts = ""
+				}
+
+				scope, observations := stated.observe(t)
+				return xslices.Map(judgeServer(t, scope, observations), func(finding checks.Finding) checks.Status { return finding.Status })
+			}
+
+			failsAlone := slices.Contains(statusesAs(checks.SingleServer), checks.Fail)
+			failsAmongOthers := slices.Contains(statusesAs(checks.MultiServer), checks.Fail)
+			guessed := statusesAs("")
+
+			assert.Equal(t, failsAlone && failsAmongOthers, slices.Contains(guessed, checks.Fail))
+			if failsAlone != failsAmongOthers {
+				assert.Contains(t, guessed, checks.Unknown)
+			}
+		})
+	}
+}
+
 func TestProblemsOfAGuessFollowFromAWrongHostname(t *testing.T) {
 	for name, test := range serverCases {
 		if test.isInstalled || len(test.settings) > 0 || test.moreHosts != "" {

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/rolenames"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/hostlist"
@@ -72,7 +73,7 @@ func FindGuess(scope checks.Scope, findings []checks.Finding, entries []incident
 				continue
 			}
 
-			servers := describeServers(guess.Roles)
+			servers := describeServers(*guess)
 			affected = xslices.AppendMissing(affected, servers)
 			numbers[servers] = xslices.AppendMissing(numbers[servers], strconv.Itoa(entry.Number))
 			if finding.Cause == nil || finding.Original.Grouped { // A host whose address has a typo is silent too.
@@ -131,10 +132,13 @@ func settleNodes(scope checks.Scope, silentHosts []string) (condition string, op
 	return "the guess is right", Option{"-i", hostlist.Join(nodes)}
 }
 
-// describeServers returns a noun phrase for the servers that have one of the roles.
-func describeServers(roles []platform.Component) string {
-	if len(roles) == 0 {
+// describeServers returns a noun phrase for the servers that have the problem.
+func describeServers(guess mark.Guess) string {
+	switch {
+	case guess.IsOfLoneServer:
+		return "a platform without other nodes"
+	case len(guess.Roles) == 0:
 		return "a platform of several nodes"
 	}
-	return "a node with the " + strings.Join(xslices.Map(roles, platform.Component.Title), " or ") + " role"
+	return "a node with the " + strings.Join(xslices.Map(guess.Roles, platform.Component.Title), " or ") + " role"
 }

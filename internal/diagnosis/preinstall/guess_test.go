@@ -49,6 +49,20 @@ func TestAHostWithAMistypedAddressStaysInTheList(t *testing.T) {
 	assert.Equal(t, []Option{{"-i", "a.example.com,b.example.com,c.example.com,d.example.com"}}, guess.Options)
 }
 
+func TestTheCaveatNamesWhoWouldFail(t *testing.T) {
+	for servers, guess := range map[string]mark.Guess{
+		"a platform of several nodes":    {},
+		"a platform without other nodes": {IsOfLoneServer: true},
+		"a node with the MTA":            {Roles: []platform.Component{platform.ComponentMTA}},
+	} {
+		findings := []checks.Finding{guessedFailure("", guess)}
+		MakeGuessesUnknown(findings)
+
+		caveat := FindGuess(newGuessedScope(), findings, []incident.Incident{{Number: 1, Status: checks.Unknown}}).Caveat
+		assert.Contains(t, caveat, "number 1 would fail "+servers)
+	}
+}
+
 func TestOneCommandSettlesAllGuesses(t *testing.T) {
 	guessed := newGuessedScope()
 	withRoles := guessed

@@ -146,6 +146,8 @@ type Revision struct {
 type Guess struct {
 	// Roles are those that have the problem. If there are none, it depends on which hosts are nodes.
 	Roles []platform.Component
+	// IsOfLoneServer is set if the problem exists only if none of the other hosts is a node.
+	IsOfLoneServer bool
 	// SilentHosts do not respond, and so are probably no nodes.
 	SilentHosts []string
 }
