@@ -31,9 +31,9 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		return tmpExecutableCheck.Pass(result, tmpDir, "programs can run from /tmp")
 	}
 
-	verdict := tmpExecutableCheck.Fail
-	if scope.IsSingleServer() && scope.Topology.Inventory == nil || scope.Topology.HostList != nil {
-		verdict = tmpExecutableCheck.Warn
+	verdict := tmpExecutableCheck.Warn
+	if soleserver.UsesPlaybooks(scope) {
+		verdict = tmpExecutableCheck.Fail
 	}
 	finding := verdict(result, tmpDir,
 		"/tmp is mounted with noexec, so Carbonio's installer cannot run its setup script there").
@@ -41,10 +41,6 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		Want("exec").
 		WithRemedy(remountExecRemedy(data.Point))
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
-
-	if soleserver.IsScenarioGuessed(scope, result.Vantage) {
-		return soleserver.ForRoles(scope, finding)
-	}
 	return finding
 }
 

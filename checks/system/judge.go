@@ -15,9 +15,3 @@ type judgeInput struct {
 func newJudgeInput(scope checks.Scope, observations checks.Observations) judgeInput {
 	return judgeInput{scope, observations, findInstallations(scope, observations)}
 }
-
-// usesPlaybooks reports whether Carbonio's Ansible playbooks install and upgrade the platform.
-// A single server without an inventory is installed by a script, or by hand. A list of names leaves the method open.
-func usesPlaybooks(scope checks.Scope) bool {
-	return !scope.IsSingleServer() && scope.Topology.HostList == nil || scope.Topology.Inventory != nil
-}

@@ -191,7 +191,7 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 	}
 
 	verdict := osCheck.Warn
-	if usesPlaybooks(result.Scope) {
+	if soleserver.UsesPlaybooks(result.Scope) {
 		verdict = osCheck.Fail
 	}
 
@@ -205,10 +205,6 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
 		WithRemedy(remedy)
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
-
-	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
-		return soleserver.ForRoles(result.Scope, finding)
-	}
 	return finding
 }
 

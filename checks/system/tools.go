@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/lazyregexp"
@@ -211,7 +212,7 @@ func judgePythonVersion(result pernode.Result[[]toolData], python toolData) chec
 			"could not read the version of %s because %s",
 			python.Path, errortext.Clause(cmp.Or(python.Err.String(), "its output was not recognized")))
 
-	case !usesPlaybooks(result.Scope):
+	case !soleserver.UsesPlaybooks(result.Scope):
 		return pass
 
 	case isBeforePython37(python.Version):

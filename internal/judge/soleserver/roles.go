@@ -39,6 +39,13 @@ func IsScenarioGuessed(scope checks.Scope, node string) bool {
 	return HasGuessedPeers(scope, node) && checks.ScenarioSetting.Value(scope) == "" && len(scope.Vantages) == 1
 }
 
+// UsesPlaybooks reports whether Carbonio's Ansible playbooks install and upgrade the platform. A single server without an
+// inventory is installed by a script, or by hand. A list of names leaves the method open, and so does a guess.
+func UsesPlaybooks(scope checks.Scope) bool {
+	isMethodOpen := scope.IsSingleServer() || scope.Topology.HostList != nil || IsScenarioGuessed(scope, scope.Self().Node)
+	return scope.Topology.Inventory != nil || !isMethodOpen
+}
+
 // IsAlone reports whether the topology has one node, which is not known to need others.
 func IsAlone(scope checks.Scope) bool {
 	nodes := scope.Topology.Nodes
