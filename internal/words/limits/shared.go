@@ -38,5 +38,4 @@ const CommunitySize = "The smaller size of Community Edition applies only to a s
 	"platform need the sizes of their components in every edition."
 
 // OwnFloors follows the limits that state the sizes below which a node fails.
-const OwnFloors = "The sizes below which a node fails are carbonio-check's own. They never exceed those in your policy.profiles, " +
-	"and a waiver that accepts a warning covers them."
+const OwnFloors = "The sizes below which a node fails are carbonio-check's own. They never exceed those in your policy.profiles."
