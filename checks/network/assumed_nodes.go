@@ -23,7 +23,7 @@ func areOtherNodesAssumed(scope checks.Scope, node string) bool {
 }
 
 // explainAssumedNodes modifies the findings in place. A problem with the traffic to an assumed node then says that the
-// node is only assumed, and is marked as a guess.
+// node is only assumed. Without a flag that states other nodes, it is marked as a guess.
 func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 	assumed := xslices.Filter(platform.NodeNames(scope.Topology.Nodes), func(name string) bool { return soleserver.IsGuessedNode(scope, name) })
 	if len(assumed) == 0 {
@@ -52,7 +52,12 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 		default:
 			continue // The problem may be between two nodes that both ran the checks.
 		}
-		*finding = soleserver.AsGuess(*finding, guess, soleserver.HowToNameNodes)
+
+		if soleserver.AreOtherNodesStated(scope) {
+			finding.Remedy = finding.Remedy.Or(finding.Check.Remedy).Then(soleserver.HowToNameNodes)
+		} else {
+			*finding = soleserver.AsGuess(*finding, guess, soleserver.HowToNameNodes)
+		}
 	}
 }
 

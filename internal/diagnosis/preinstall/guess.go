@@ -124,12 +124,12 @@ func settleNodes(scope checks.Scope, silentHosts []string) (condition string, op
 	withoutSilent := "Carbonio will not run on " + english.ListUpTo(silentHosts, maxNamedNodes)
 
 	switch {
-	case len(others) == 1 && soleserver.IsScenarioGuessed(scope, scope.Self().Node):
+	case len(silentHosts) == 0:
+		return "the guess is right", Option{"-i", hostlist.Join(nodes)}
+	case len(others) == 1:
 		return withoutSilent, singleServerOption
-	case len(others) > 1 && len(silentHosts) > 0:
-		return withoutSilent, Option{"-i", hostlist.Join(others)}
 	}
-	return "the guess is right", Option{"-i", hostlist.Join(nodes)}
+	return withoutSilent, Option{"-i", hostlist.Join(others)}
 }
 
 // describeServers returns a noun phrase for the servers that have the problem.

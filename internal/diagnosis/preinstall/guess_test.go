@@ -64,26 +64,20 @@ func TestTheCaveatNamesWhoWouldFail(t *testing.T) {
 }
 
 func TestOneCommandSettlesAllGuesses(t *testing.T) {
-	guessed := newGuessedScope()
-	withRoles := guessed
-	withRoles.Topology = guessed.Topology.WithStatedRoles("a.example.com", []platform.Component{platform.ComponentMTA})
-
 	silent := func(host string) mark.Guess { return mark.Guess{SilentHosts: []string{host + ".example.com"}} }
 	ofMTA := mark.Guess{Roles: []platform.Component{platform.ComponentMTA}}
 	allNodes := Option{"-i", "a.example.com,b.example.com,c.example.com,d.example.com"}
 
 	for name, test := range map[string]struct {
-		scope   checks.Scope
 		guesses []mark.Guess
 		want    []Option
 	}{
-		"no guess":                    {guessed, nil, nil},
-		"a wrong record":              {guessed, []mark.Guess{{}}, []Option{allNodes}},
-		"a role":                      {guessed, []mark.Guess{ofMTA}, []Option{{"--role", "mta"}}},
-		"both":                        {guessed, []mark.Guess{{}, ofMTA}, []Option{allNodes, {"--role", "mta"}}},
-		"two strangers":               {guessed, []mark.Guess{silent("c"), silent("d")}, []Option{{"-i", "a.example.com,b.example.com"}}},
-		"only strangers":              {guessed, []mark.Guess{silent("b"), silent("c"), silent("d"), ofMTA}, []Option{singleServerOption}},
-		"the roles need another node": {withRoles, []mark.Guess{silent("b"), silent("c"), silent("d")}, []Option{allNodes}},
+		"no guess":       {nil, nil},
+		"a wrong record": {[]mark.Guess{{}}, []Option{allNodes}},
+		"a role":         {[]mark.Guess{ofMTA}, []Option{{"--role", "mta"}}},
+		"both":           {[]mark.Guess{{}, ofMTA}, []Option{allNodes, {"--role", "mta"}}},
+		"two strangers":  {[]mark.Guess{silent("c"), silent("d")}, []Option{{"-i", "a.example.com,b.example.com"}}},
+		"only strangers": {[]mark.Guess{silent("b"), silent("c"), silent("d"), ofMTA}, []Option{singleServerOption}},
 	} {
 		var findings []checks.Finding
 		var entries []incident.Incident
@@ -95,6 +89,6 @@ func TestOneCommandSettlesAllGuesses(t *testing.T) {
 		}
 
 		MakeGuessesUnknown(findings)
-		assert.Equal(t, test.want, FindGuess(test.scope, findings, entries).Options, name)
+		assert.Equal(t, test.want, FindGuess(newGuessedScope(), findings, entries).Options, name)
 	}
 }

@@ -32,11 +32,14 @@ func IsGuessedNode(scope checks.Scope, name string) bool {
 // HowToNameNodes is the end of the remedy for a problem of a guessed node. The command below the verdict has the list.
 var HowToNameNodes = checks.Fixf("If Carbonio will not run on every host of this domain in /etc/hosts, list its nodes with -i NAME,NAME.")
 
-// AboutNode returns a finding on the name or the address of a node. If that node is guessed, a problem is marked as a guess,
-// unless --role or --scenario has stated that there are other nodes, whose names must then be right.
+// AreOtherNodesStated reports whether --role or --scenario has ended the guess. The hosts in /etc/hosts are then required.
+func AreOtherNodesStated(scope checks.Scope) bool {
+	return scope.Topology.HostList != nil || checks.ScenarioSetting.Value(scope) != ""
+}
+
+// AboutNode returns a finding on the name or the address of a node. While that node is a guess, a problem is marked as one.
 func AboutNode(scope checks.Scope, name string, finding checks.Finding) checks.Finding {
-	areOthersStated := scope.Topology.HostList != nil || checks.ScenarioSetting.Value(scope) != ""
-	if areOthersStated || !IsGuessedNode(scope, name) {
+	if AreOtherNodesStated(scope) || !IsGuessedNode(scope, name) {
 		return finding
 	}
 	return AsGuess(finding, mark.Guess{}, HowToNameNodes)
