@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
@@ -94,20 +95,21 @@ func listUncheckedSubjects(run MergedRun, findings []checks.Finding) []preinstal
 
 	var anyChecked bool
 	isChecked := map[string]bool{}
-	firstSkips := map[string]*checks.Finding{}
+	skips := map[string][]*checks.Finding{}
 	for finding := range xslices.Pointers(findings) {
 		subject := checkid.SubjectOf(finding.Check.ID)
 		anyChecked = anyChecked || wasChecked(run.Asked, finding)
 		if hasResult(finding) {
 			isChecked[subject] = true
 		} else if !finding.Check.Implicit {
-			firstSkips[subject] = cmp.Or(firstSkips[subject], finding)
+			skips[subject] = append(skips[subject], finding)
 		}
 	}
 
 	var unchecked []preinstall.Omission
 	for _, subject := range xslices.SortedUnique(xslices.Map(run.Asked.requested, checkid.SubjectOf)) {
-		if skip := firstSkips[subject]; skip != nil && !isChecked[subject] {
+		if len(skips[subject]) > 0 && !isChecked[subject] {
+			skip := chooseTellingSkip(run.Scope, skips[subject])
 			unchecked = append(unchecked, preinstall.Omission{
 				Name:   cluster.DisplayName(subject),
 				Check:  skip.Check.ID,
@@ -121,4 +123,15 @@ func listUncheckedSubjects(run MergedRun, findings []checks.Finding) []preinstal
 		return nil
 	}
 	return unchecked
+}
+
+// chooseTellingSkip returns the skip that best explains why a subject was not checked: that of a node to which it applies, or
+// else of any node. The reasons of the control node say nothing about the platform.
+func chooseTellingSkip(scope checks.Scope, skips []*checks.Finding) *checks.Finding {
+	ofNodes := xslices.Filter(skips, func(skip *checks.Finding) bool {
+		_, isNode := scope.Topology.Node(skip.Vantage)
+		return isNode
+	})
+	applicable := xslices.Filter(ofNodes, func(skip *checks.Finding) bool { return !skip.Marks.Has(mark.NotApplicable) })
+	return slices.Concat(applicable, ofNodes, skips)[0]
 }
