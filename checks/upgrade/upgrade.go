@@ -275,11 +275,11 @@ var clustersSettledCheck = &checks.Check{
 	Title:    "The clusters are stable, and each node can be restarted without an unexpected outage",
 	Headline: checks.Headline{Problem: "clusters are not ready to upgrade", Repair: "clusters are ready to upgrade"},
 	Why: "If a cluster member is down or not ready, restarting another one during the upgrade causes an outage. " +
-		"The upgrade restarts the nodes one at a time. A member is also considered not ready if its replica is still catching up or if it has a pending setup." +
-		"",
-	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
-	Remedy: checks.Fixf("Postpone the upgrade until the following command reports no warnings.").
-		Inspect("carbonio-check kafka zookeeper postgres directory mesh resilience"),
+		"The upgrade restarts the nodes one at a time. A member is also considered not ready if its replica is still catching up " +
+		"or if it has a pending setup.",
+	Manual: "carbonio-check all",
+	Remedy: checks.Fixf("Postpone the upgrade until the following command reports no warning about a cluster.").
+		Inspect("carbonio-check all"),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
 		platform.SourcePolicy,
