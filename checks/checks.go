@@ -23,6 +23,8 @@ type Module struct {
 
 	// Its functions, in the order of a run. Most modules have only Judge.
 
+	// SecondLook is set by the module of a cluster, whose members may go on listing one that has died.
+	SecondLook *SecondLook
 	// AddFacts adds the module's observations about the names and addresses of nodes to facts. It is optional, and runs
 	// before any judge; see [Scope.Identity].
 	AddFacts func(Scope, Observations, Facts)

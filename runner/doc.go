@@ -21,6 +21,9 @@
 // late its own timers fire, and retries a probe that was slow during such a delay. If the retry is no better, the
 // observation reports the overload instead of blaming the peer.
 //
+// A cluster lists a dead member until its own timeout. So if a member does not answer, the runner queries the others
+// again, until they have dropped it or given a new sign of it. See second_look.go.
+//
 // Data is encoded as JSON as soon as it arrives, and secrets are removed from it. Judges decode it again even in
 // a live run, so they cannot tell a live run from a file. See observe.go, concurrency.go, overload.go and redact.go.
 //

@@ -125,8 +125,9 @@ func NewID() string {
 
 // Observe runs the plan and returns one observation for each probe and target, in the order of the plan.
 //
-// A probe that timed out while this machine was overloaded is retried. If ctx ends, the unfinished probes get a
-// probe error that says so, and the finished ones can still be reported.
+// A probe that timed out while this machine was overloaded is retried, and a cluster with a silent member gets a
+// [checks.SecondLook]. If ctx ends, the unfinished probes get a probe error that says so, and the finished ones can
+// still be reported.
 func Observe(
 	ctx context.Context, plan Plan, host checks.Host, vantage string, options Options,
 ) []checks.Observation {
@@ -146,16 +147,8 @@ func Observe(
 	// A short timeout does not apply to the probes that have their own, so it must not cut them off this way either.
 	ctx = silence.WithPatience(ctx, max(o.options.Timeout, DefaultTimeout))
 
-	o.host = carbonio.WithAnswerCache(host)
-	firstCtx, stop := shared.WithReadings(ctx)
-	attempts := o.runPlan(firstCtx, plan)
-	stop()
-
-	// A retry needs fresh answers, because the overload may have spoiled the first ones.
-	o.host = carbonio.WithAnswerCache(host)
-	retryCtx, stop := shared.WithReadings(ctx)
-	o.retryOverloaded(retryCtx, plan, attempts)
-	stop()
+	attempts := o.runWithRetries(ctx, host, plan)
+	o.awaitSilentMembers(ctx, host, plan, attempts)
 
 	observations := slices.Grow(slices.Clone(plan.failures), len(attempts))
 	for _, attempt := range attempts {
@@ -183,6 +176,22 @@ type probeAttempt struct {
 	// partlyOverloaded is set if a part of the data is missing because this machine lacked descriptors or memory.
 	partlyOverloaded bool
 	notes            timeouts.Notes
+}
+
+// runWithRetries runs every probe, and again those that an overload may have spoiled. It returns the results in the order
+// of the plan.
+func (o *probeRunner) runWithRetries(ctx context.Context, host checks.Host, plan Plan) []probeAttempt {
+	o.host = carbonio.WithAnswerCache(host)
+	firstCtx, stop := shared.WithReadings(ctx)
+	attempts := o.runPlan(firstCtx, plan)
+	stop()
+
+	// A retry needs fresh answers, because the overload may have spoiled the first ones.
+	o.host = carbonio.WithAnswerCache(host)
+	retryCtx, stop := shared.WithReadings(ctx)
+	defer stop()
+	o.retryOverloaded(retryCtx, plan, attempts)
+	return attempts
 }
 
 // runPlan runs every probe once, within the concurrency limits. It returns the results in the order of the plan.

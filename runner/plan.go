@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/x/xslices"
@@ -29,6 +30,8 @@ type Plan struct {
 	knownSecrets *secrets.Set
 	// logins refers to the secrets that the configuration names.
 	logins []platform.SecretRef
+	// secondLooks lists the clusters for whose silent members the run waits.
+	secondLooks []secondLook
 }
 
 // Len returns the number of probe runs in the plan.
@@ -179,6 +182,11 @@ func NewPlan(
 			listing := &targetListingJob{subject: module.Name, probe: probe}
 			listings = append(listings, listing)
 			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
+
+			// The recheck of an outages run is its second look.
+			if look := module.SecondLook; look != nil && look.Probe == probe && selection.Kind() != runkind.Outages {
+				plan.secondLooks = append(plan.secondLooks, secondLook{look, module.Name, scope})
+			}
 		}
 	}
 	pending.Wait()

@@ -1,7 +1,7 @@
 // Package remoteview has the findings that the judges of all clusters share in a remote run; see the package remote.
 //
-// The path from the probing machine is no part of the cluster. So the cluster's own answer decides who is up, and a
-// cluster that gives no answer is unknown, not broken.
+// The path from the probing machine is no part of the cluster. So the cluster's own answer decides who is up, once
+// it is newer than our attempt; see [checks.SecondLook]. A cluster that gives no answer is unknown, not broken.
 package remoteview
 
 import (
@@ -76,6 +76,27 @@ func OutOfReach(check *checks.Check, basis checks.Basis, of remote.Cluster, sile
 	finding.Notes = []string{fmt.Sprintf("from this machine, %s, but %s lists it as up", silence, of.Program)}
 	finding.Marks.Add(mark.ListedAsUp)
 	return finding
+}
+
+// JudgeListed returns the finding for a silent member that its cluster lists as up. hasNewSign says whether the cluster has
+// given a sign of the member that is newer than our attempt. Even then, a server that the user has typed is unknown.
+func JudgeListed(
+	scope checks.Scope, check *checks.Check, basis checks.Basis, of remote.Cluster, silence Silence, hasNewSign bool,
+) checks.Finding {
+	switch {
+	case !hasNewSign:
+		return silence.Mark(check.Unknown(basis, silence.Node, "%s, and %s's list may be out of date", silence, of.Program).
+			Want("a response, or a sign of the member that is newer than our attempt").
+			WithRemedy(checks.Fixf("Find out whether %s runs on %s, and repeat the check.", of.Program, silence.Node)))
+	case remote.IsTyped(scope.Node(silence.Node)):
+		finding := check.Unknown(basis, silence.Node, "from this machine, %s, although %s has heard from it since", silence, of.Program).
+			Want("a response from each server in --servers").
+			WithRemedy(checks.Fixf("Check the name and the port, and any firewall on the way. If this machine is not meant to reach " +
+				"that server, leave it out of --servers."))
+		finding.Marks.Add(mark.ListedAsUp)
+		return finding
+	}
+	return OutOfReach(check, basis, of, silence)
 }
 
 // NoAnswer returns the cause to pass to [Unreadable] if no member has given a usable answer. There must be at least one
