@@ -13,6 +13,7 @@ const bucketFlagGroup = "S3 bucket"
 // addS3CheckFlags adds the bucket's flags to a command that runs the s3 checks on this machine.
 func addS3CheckFlags(cmd *cobra.Command, opts *bucketflags.Flags) {
 	defineBucketFlags(cmd.Flags(), opts, "Check the bucket `NAME`. Default: all configured buckets")
+	cmd.Flags().Lookup("ca-file").Usage += ", for --endpoint or --servers"
 	help.GroupFlags(cmd.Flags(), bucketFlagGroup)
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,8 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/model/remote"
+	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -75,6 +78,10 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 		if *noConfig && flags.Changed("config") {
 			return errors.New("--no-config cannot be used with --config")
 		}
+		// An unset variable in a CI job must not turn into a run without a login.
+		if flags.Changed("password-file") && opts.Login.PasswordFile == "" {
+			return errors.New("--password-file needs a value: write --password-file FILE")
+		}
 		opts.NamesConfig = flags.Changed("config")
 		maps.Copy(opts.FlagSettings, readSettingFlags())
 		return cmp.Or(rejectSplitHostList(cmd, suite, opts.InventoryPaths), rejectSplitServers(cmd, suite, opts.Servers))
@@ -91,11 +98,20 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	setFlagChoices(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
-// addServersFlag adds --servers to a command that can query a cluster from any machine.
-func addServersFlag(flags *pflag.FlagSet, opts *observe.Options) {
+// addServersFlags adds --servers and the flags for its login to a command that can query a cluster from any machine.
+func addServersFlags(flags *pflag.FlagSet, opts *observe.Options) {
 	flags.StringArrayVar(&opts.Servers, "servers", nil,
 		"With kafka, postgres or ldap, check the cluster of the servers in `LIST` from any machine. The list has the form "+
 			"HOST[:PORT],… with the port of Kafka's clients (9092), Patroni's REST API (8008) or LDAP (389)")
+
+	login := &opts.Login
+	flags.StringVar(&login.User, "user", "",
+		"With --password-file, log in as `USER`, which is a PostgreSQL role or an LDAP bind DN. Default: the user in the "+
+			"configuration (-c), or else "+remote.Patroni.DefaultUser+" or "+remote.LDAP.DefaultUser)
+	flags.StringVar(&login.PasswordFile, "password-file", "",
+		"Log in to the PostgreSQL or LDAP servers of --servers with the password on the first line of `FILE`, or of standard "+
+			"input for -. PostgreSQL gets the login even without a valid certificate")
+	login.ReadPassword = sync.OnceValues(func() (string, error) { return machine.ReadTypedSecret(login.PasswordFile) })
 	help.GroupFlags(flags, selectionFlagGroup)
 }
 

@@ -83,6 +83,12 @@ func listFlagsOfSubject(module *checks.Module) []string {
 	if slices.ContainsFunc(remote.Clusters, func(cluster remote.Cluster) bool { return cluster.Subject == module.Name }) {
 		names = append(names, "servers")
 	}
+	switch module.Name {
+	case remote.Patroni.Subject:
+		names = append(names, "user", "password-file")
+	case remote.LDAP.Subject:
+		names = append(names, "user", "password-file", "ca-file")
+	}
 
 	for _, setting := range module.Settings {
 		if flag := setting.About().Flag; flag != "" {
@@ -98,8 +104,11 @@ func writeFurtherHelp(page *help.Page) {
 	page.Prose("To see the other flags, run carbonio-check all --help.")
 }
 
-const howToNameServers = "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
-	"From another machine, use carbonio-check fleet."
+// howToNameServers returns the help for a cluster that can be checked only on its nodes.
+func howToNameServers(subject string) string {
+	return "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
+		"From another machine, run carbonio-check fleet " + subject + " -i INVENTORY."
+}
 
 // howToQuery returns the help for a cluster that can be checked from any machine.
 func howToQuery(cluster remote.Cluster, whichServers string) string {
@@ -108,17 +117,18 @@ func howToQuery(cluster remote.Cluster, whichServers string) string {
 		cluster.Example(), whichServers, cluster.PortName, cluster.DefaultPort)
 }
 
-func howToAddLogin(setting string) string {
-	return "\n\nFrom another machine, some checks need a login. Set " + setting + ` in a configuration (-c); see "Add a login" in docs/configuration.md.`
+func howToAddLogin(cluster remote.Cluster) string {
+	return "\n\nFrom another machine, some checks need a login. With --servers, add --user and --password-file. With an inventory, set " +
+		cluster.LoginSetting() + ` in a configuration (-c); see "Add a login" in docs/configuration.md.`
 }
 
 // howToNameTargets says, by subject, how to name the servers or files that it checks.
 var howToNameTargets = map[string]string{
-	"directory": howToQuery(remote.LDAP, "Name every server.") + howToAddLogin("logins.directory"),
-	"mesh":      howToNameServers,
+	"directory": howToQuery(remote.LDAP, "Name every server.") + howToAddLogin(remote.LDAP),
+	"mesh":      howToNameServers("consul"),
 	"postgres": howToQuery(remote.Patroni, "One member is enough, but Patroni forgets a dead one unless you name it.") +
-		howToAddLogin("logins.postgres"),
-	"zookeeper": howToNameServers,
+		howToAddLogin(remote.Patroni),
+	"zookeeper": howToNameServers("zookeeper"),
 	"kafka":     howToQuery(remote.Kafka, "One broker is enough."),
 	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
 		"  certificate: {certificate: commercial.crt, key: commercial.key, chain: ca.crt}",

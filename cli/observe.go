@@ -43,7 +43,7 @@ docs/reference/security.md.`,
 	}
 
 	addProbeFlags(cmd, suite, &opts)
-	addServersFlag(cmd.Flags(), &opts)
+	addServersFlags(cmd.Flags(), &opts)
 	addS3CheckFlags(cmd, &opts.Bucket)
 	addDebugFlag(cmd)
 	addFleetRequestFlag(cmd, &isFleetNode)

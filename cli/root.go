@@ -78,7 +78,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 	}
 
 	addProbeFlags(root, suite, &opts.probes)
-	addServersFlag(root.Flags(), &opts.probes)
+	addServersFlags(root.Flags(), &opts.probes)
 	root.Flags().IntVar(&opts.retry.MaxRetries, "retry", 0,
 		"Retry failed checks up to `N` times, "+opts.retry.Pause.String()+" apart")
 	root.Flags().DurationVar(&opts.retry.MaxWait, "wait", 0,

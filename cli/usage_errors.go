@@ -31,6 +31,7 @@ var flagGuesses = []flagGuess{
 	{[]string{"format", "out", "report"}, "output", "use -o FORMAT or -o FORMAT=FILE"},
 	{[]string{"host", "hosts", "node", "nodes", "H"}, "servers", "list the nodes with -i, or a cluster's servers with --servers"},
 	{[]string{"host", "hosts", "node", "nodes", "H", "servers"}, "inventory", "list the nodes with -i"},
+	{[]string{"password", "username", "U", "W", "D"}, "password-file", "give the login for --servers with --user and --password-file"},
 }
 
 // explainUsageErrors replaces the errors about flags and arguments for root and all commands below it.

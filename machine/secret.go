@@ -50,7 +50,31 @@ func readSecretFile(path string, verify func(opened fs.FileInfo) error) (string,
 	if info.Mode().Perm()&0o007 != 0 {
 		return "", fmt.Errorf("%s is accessible to every user of this machine; run chmod o= %s", path, path)
 	}
+	return readFirstLine(path, file)
+}
 
+// ReadTypedSecret is like [ReadSecret] for a file that the user has named on the command line. That file may have any
+// mode, as in the checkout of a CI job, and may be a pipe. The path "-" means standard input.
+func ReadTypedSecret(path string) (string, error) {
+	// Standard input is not opened by its name, which fails for a socket, and for another user's pipe after sudo.
+	file := os.Stdin
+	if path != "-" && path != "/dev/stdin" {
+		var err error
+		if file, err = os.Open(path); err != nil {
+			return "", err
+		}
+		defer file.Close()
+	}
+
+	// A terminal would show the password, and the run would seem to hang.
+	if info, err := file.Stat(); err == nil && info.Mode()&fs.ModeDevice != 0 {
+		return "", fmt.Errorf("%s is a terminal or another device; expected a file or a pipe", file.Name())
+	}
+	return readFirstLine(file.Name(), file)
+}
+
+// readFirstLine returns the secret in an open file.
+func readFirstLine(path string, file *os.File) (string, error) {
 	content, err := text.ReadLimited(path, file, maxSecretFileBytes)
 	if err != nil {
 		return "", err

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -62,5 +63,33 @@ func TestSecret(t *testing.T) {
 
 		require.ErrorContains(t, err, c.fails, name)
 		require.NotContains(t, err.Error(), "hunter", name)
+	}
+}
+
+func TestTypedSecret(t *testing.T) {
+	const content = "\ufeffhunter2\r\n"
+
+	public := filepath.Join(t.TempDir(), "password")
+	require.NoError(t, os.WriteFile(public, []byte(content), 0o600))
+	require.NoError(t, os.Chmod(public, 0o644))
+
+	newPipe := func() *os.File {
+		reader, writer, err := os.Pipe()
+		require.NoError(t, err)
+		t.Cleanup(func() { reader.Close() })
+
+		_, err = writer.WriteString(content)
+		require.NoError(t, err)
+		require.NoError(t, writer.Close())
+		return reader
+	}
+	stdin := os.Stdin
+	t.Cleanup(func() { os.Stdin = stdin })
+
+	for _, path := range []string{public, "-", "/dev/stdin", fmt.Sprint("/dev/fd/", newPipe().Fd())} {
+		os.Stdin = newPipe()
+		secret, err := ReadTypedSecret(path)
+		require.NoError(t, err, path)
+		require.Equal(t, "hunter2", secret, path)
 	}
 }

@@ -104,6 +104,7 @@ func newSessionPool(sessionCtx context.Context, host checks.Host, params servers
 		connectCtx: sessionCtx,
 	}
 	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
+	pool.roots.AppendCertsFromPEM([]byte(params.privateCAs))
 	pool.deployedCertificates = ldapclient.DeployedCertificates(host)
 	pool.Members = newServerStates(params.Servers)
 	return pool

@@ -152,7 +152,7 @@ func (r remoteRun) skipIfOutOfView(finding checks.Finding) checks.Finding {
 
 	switch {
 	case needsLogin && !r.hasLogin() && !isOfSilentLinks:
-		return skip(topic, "no logins.directory")
+		return skip(topic, "no "+remote.LDAP.LoginOption(r.scope))
 	case len(r.responding())+len(r.vouchedFor()) < len(r.Members) && !isDenied, r.isLoneTypedServer(), len(r.unreadable()) > 0,
 		finding.ErrorCode == checks.CodeTimeout, slices.ContainsFunc(r.responding(), (*serverState).hasFailedQuery):
 		return finding
@@ -273,9 +273,9 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 			WithRemedy(avoidLDAPSRemedy(withLDAPS[0])), true
 
 	case len(failed) > 0:
-		return unknown("the login of logins.directory could not be used on %s", formatNodes(failed)).
+		return unknown("the LDAP login could not be used on %s", formatNodes(failed)).
 			Got("%s", describeEach(failed, func(server *serverState) string { return server.LoginError.String() })).
-			WithRemedy(failedLoginRemedy(failed[0])), true
+			WithRemedy(r.failedLoginRemedy(failed[0])), true
 
 	case r.isLoneTypedServer() && comparesServers:
 		return unknown("LDAP replication cannot be checked, because --servers names only %s", r.Members[0].nameWithAliases()).
@@ -284,7 +284,7 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 	case len(unreadable) > 0:
 		return unknown("the LDAP replication state of %s cannot be read", formatNodes(unreadable)).
 			Got("%s", describeEach(unreadable, (*serverState).describeUnreadableCSNs)).
-			WithRemedy(unreadableCSNsRemedy(unreadable)), true
+			WithRemedy(r.unreadableCSNsRemedy(unreadable)), true
 
 	case len(vouchedFor) > 0:
 		return unknown("this check needs a response from %s, which only this machine cannot reach", formatNodes(vouchedFor)).
@@ -292,13 +292,13 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 
 	case len(withLogin) > 0 && !r.hasLogin():
 		check := withLogin[0].Check
-		return check.Unknown(r.basis, remoteview.GroupTarget, "%s needs an LDAP login", check.ID).WithRemedy(setLoginAdvice), true
+		return check.Unknown(r.basis, remoteview.GroupTarget, "%s needs an LDAP login", check.ID).WithRemedy(r.addLoginRemedy()), true
 
 	case len(withLogin) == len(open) && len(r.responding()) == len(r.Members):
 		check := open[0].Check
 		return check.Unknown(r.basis, remoteview.GroupTarget, "%s has no result with the login %s", check.ID, r.params.Login.User).
 			Got("%s", open[0].Message).
-			WithRemedy(checks.Fixf("Check that the user of logins.directory has the rights for this, and repeat the check.")), true
+			WithRemedy(checks.Fixf("Check that this user has the rights for this, and repeat the check.")), true
 	}
 	return checks.Finding{}, false
 }

@@ -12,7 +12,6 @@ import (
 )
 
 var (
-	setLoginAdvice    = checks.Fixf("Set logins.directory in a configuration file, and name that file with -c.")
 	exportFirstAdvice = checks.Fixf("Export every server with slapcat before any repair, because replication can delete entries.")
 	compareDataAdvice = checks.Fixf("Export every server with slapcat, compare the exports, and decide which data to keep.")
 )
@@ -54,17 +53,32 @@ func (r remoteRun) withRemoteRemedy(finding checks.Finding) checks.Finding {
 // canaryRemedy returns how to find out whether a new pair of masters replicates.
 func (d directoryState) canaryRemedy() checks.Remedy {
 	if remote.IsRun(d.scope) {
-		return checks.Fixf("Repeat this command with --canary, which needs logins.directory, to test the replication with a new entry.")
+		return checks.Fixf("Repeat this command with --canary, which needs %s, to test the replication with a new entry.",
+			remote.LDAP.LoginOption(d.scope))
 	}
 	return runCanaryRemedy
 }
 
-func failedLoginRemedy(server *serverState) checks.Remedy {
+func (r remoteRun) addLoginRemedy() checks.Remedy {
+	if remote.HasTypedServers(r.scope) {
+		return checks.Fixf("Give a DN with --user, and its password with --password-file.")
+	}
+	return checks.Fixf("Set logins.directory in a configuration file, and name that file with -c.")
+}
+
+func (r remoteRun) failedLoginRemedy(server *serverState) checks.Remedy {
+	wasSent := server.LoginError.Code != codeUnauthenticatedServer
+
 	switch {
-	case server.LoginError.Code != codeUnauthenticatedServer:
+	case wasSent && server.isTyped():
+		return r.addLoginRemedy()
+	case wasSent:
 		return checks.Fixf("Correct the user, which is a DN, and the password in logins.directory.")
 	case server.LDAP.Certificate == nil:
-		return checks.Fixf("A password is sent only over TLS. Enable StartTLS on the server, or check without logins.directory.")
+		return checks.Fixf("A password is sent only over TLS. Enable StartTLS on the server, or check without a login.")
+	case server.isTyped():
+		return checks.Fixf("Name each server as its certificate does, and give the certificate of its CA with --ca-file. " +
+			"The server's certificate must be valid now. Or check without a login.")
 	}
 	return checks.Fixf("Name each server as its certificate does, and set the variable SSL_CERT_FILE to a file with the certificate " +
 		"of its CA. The server's certificate must be valid now. Or check without logins.directory.")
@@ -87,8 +101,8 @@ func nameAllServersRemedy(server *serverState) checks.Remedy {
 	return remedy.Then(checks.Fixf("If there is no other, select only the check directory.reachable."))
 }
 
-func unreadableCSNsRemedy(servers []*serverState) checks.Remedy {
-	remedy := checks.Fixf("Set logins.directory to a login that may read contextCSN, in a file that you name with -c.")
+func (r remoteRun) unreadableCSNsRemedy(servers []*serverState) checks.Remedy {
+	remedy := r.addLoginRemedy().Then(checks.Fixf("That user must be allowed to read contextCSN."))
 	withoutTLS := xslices.Filter(servers, func(server *serverState) bool { return server.LDAP.Certificate == nil })
 	if len(withoutTLS) > 0 {
 		remedy = checks.Fixf("Make StartTLS work on %s, because no password is sent without it.", cluster.NodeNames(withoutTLS)).Then(remedy)

@@ -21,6 +21,9 @@ type serversParams struct {
 	LocalNode string `json:"-"`
 	// IsRemote is set in a remote run, in which the probe reads none of Carbonio's files.
 	IsRemote bool `json:"is_remote,omitempty"`
+
+	// privateCAs holds the PEM certificates of --ca-file.
+	privateCAs string
 }
 
 // An ldapServer identifies one of the platform's LDAP servers.
@@ -95,6 +98,7 @@ func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversP
 		LocalNode:     scope.Self().Node,
 		IsRemote:      remote.IsRun(scope),
 	}
+	params.privateCAs, _ = remote.PrivateCAs.Value(scope)
 	if len(params.Servers) == 0 {
 		return nil, nil
 	}

@@ -175,10 +175,18 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		remedy := checks.Fixf("The password was not tested. On %s, admit this user from %s in pg_hba.conf, or run "+
 			"carbonio-check on that node.", node, client).
 			InspectOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
-		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not allow the user in logins.postgres", node).
+		finding := connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not allow the user in logins.postgres", node)
+		if remote.HasTypedServers(c.scope) {
+			finding.Message = checks.Textf("pg_hba.conf on %s does not allow the user %s", node, result.Target.Ask.User)
+		}
+		return finding.
 			Got("%s", refusal.Message).
 			WithRemedy(remedy).
 			CausedBy(haproxyCheck.Ref(failoverPathTarget(result.Vantage, node)))
+	case refusal.isAuthFailure() && remote.HasTypedServers(c.scope):
+		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s rejected the credentials of %s", node, result.Target.Ask.User).
+			Got("%s", refusal.Message).
+			WithRemedy(checks.Fixf("Give a PostgreSQL role with --user, and its password with --password-file."))
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
 			"PostgreSQL on %s rejected the credentials in logins.postgres", node).

@@ -30,7 +30,7 @@ func skipForOldObservation(check *checks.Check, result loginResult, target strin
 // reportFailedQuery returns the finding for a check whose query failed.
 func reportFailedQuery(check *checks.Check, result loginResult, target string, outcome queryOutcome) checks.Finding {
 	if outcome.Denied {
-		return check.Skip(result, target, "the user in logins.postgres needs the role pg_monitor for this check")
+		return check.Skip(result, target, "the PostgreSQL user needs the role pg_monitor for this check")
 	}
 	return check.CouldNotCheck(result, target, "%s", outcome.QueryError)
 }

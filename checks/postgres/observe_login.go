@@ -33,6 +33,9 @@ type loginParams struct {
 	Unverified bool `json:"unverified,omitempty"`
 	// Unconfirmed is set if not even a valid certificate allows the login; see [platform.Node.MayReceiveLogins].
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+
+	// privateCAs holds the PEM certificates of --ca-file.
+	privateCAs string
 }
 
 type loginResult = checks.ProbeResult[loginParams, sqlSessionData]
@@ -264,6 +267,7 @@ func allowedTransports(host checks.Host, target checks.Target[loginParams]) []lo
 	}
 
 	roots, _ := peer.TrustedRoots(host)
+	roots.AppendCertsFromPEM([]byte(target.Ask.privateCAs))
 	transports = append(transports, overNetwork(&tls.Config{RootCAs: roots, ServerName: remote.HostOf(target.Node)}))
 
 	if target.Ask.Unverified {

@@ -347,7 +347,10 @@ func (c clusterState) skipWithoutLogin() []checks.Finding {
 			skips = append(skips, skipConvention(check))
 		case check.Wants != nil, check == versionCheck && !isPatroniCluster(c.scope):
 			skip := check.Skip(checks.Unobserved(remote.VantageName), "", "needs logins.postgres in a file that is named with -c")
-			skips = append(skips, remoteview.NotChecked(skip, "writes, locks, slots", "no logins.postgres"))
+			if remote.HasTypedServers(c.scope) {
+				skip = check.Skip(checks.Unobserved(remote.VantageName), "", "needs a login with --user and --password-file")
+			}
+			skips = append(skips, remoteview.NotChecked(skip, "writes, locks, slots", "no "+remote.Patroni.LoginOption(c.scope)))
 		}
 	}
 	return skips

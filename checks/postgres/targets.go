@@ -96,6 +96,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 			Unverified:  slices.ContainsFunc(unverifiedLoginNodesSetting.Value(scope), isThisNode),
 			Unconfirmed: !node.MayReceiveLogins(),
 		}
+		params.privateCAs, _ = remote.PrivateCAs.Value(scope)
 		if host.Files != nil && isThisNode(scope.Self().Node) {
 			params.Loopback = true
 			if exists, _ := host.Exists(postgresSocketPath); exists {

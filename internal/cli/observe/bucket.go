@@ -15,7 +15,8 @@ import (
 )
 
 var errUnusedBucketFlags = errors.New("--endpoint, --bucket, --ca-file and the other S3 flags need a check that tests this bucket, " +
-	"as in carbonio-check s3 --endpoint URL --bucket NAME; for a cluster, name a private CA in the variable SSL_CERT_FILE")
+	"as in carbonio-check s3 --endpoint URL --bucket NAME; for a cluster, --ca-file needs --servers, " +
+	"and other runs take a private CA from the variable SSL_CERT_FILE")
 
 // validateBucketFlags returns a usage error if the bucket's flags are invalid, or if no selected check would use them.
 func (o Options) validateBucketFlags(selection runner.Selection) error {

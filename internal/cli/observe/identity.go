@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/mesh"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/x/xslices"
@@ -68,8 +69,12 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 }
 
 // notInInventoryError returns the error for a machine that is not a node of the inventory.
-// isFromFlag is set if the name was given with --as.
-func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
+func (b scopeBuilder) notInInventoryError(name, inventoryPath string, topology platform.Topology) error {
+	isFromFlag := b.opts.NodeName != ""
+	if !isFromFlag && b.selection.HasOnlyModules(mesh.Module.Name) {
+		return fmt.Errorf("this machine's hostname, %s, is not in %s. If it is one of the nodes, add --as NAME. "+
+			"Otherwise, run carbonio-check fleet consul -i %[2]s, because Consul can be checked only on its nodes", name, inventoryPath)
+	}
 	if !isFromFlag && topology.HostList != nil {
 		return fmt.Errorf("this machine's hostname, %s, is not in the list. If it is one of the nodes, add it there, or add --as NAME. "+
 			"Otherwise, run carbonio-check fleet -i %s to check the nodes from here. "+

@@ -52,6 +52,12 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	if err != nil {
 		return nil, err
 	}
+	if len(opts.Servers) > 0 {
+		if opts.typedLogin, err = opts.readLogin(ctx, selection); err != nil {
+			return nil, err
+		}
+		opts.Bucket.CAFile = "" // No bucket is meant.
+	}
 	if err := opts.validateBucketFlags(selection); err != nil {
 		return nil, err
 	}

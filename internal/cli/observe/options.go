@@ -27,13 +27,15 @@ import (
 type Options struct {
 	InventoryPaths []string
 	// Servers holds the values of --servers, each a list with commas.
-	Servers     []string
+	Servers []string
+	// Login replaces the configured login for the Servers.
+	Login       LoginFlags
 	ConfigPaths []string
 	// NamesConfig is set if ConfigPaths comes from -c, and not from a default.
 	NamesConfig bool
 	// FlagSettings holds the settings that were given as flags, such as --trace. They override the configuration.
 	FlagSettings checks.Settings
-	// Bucket replaces the configured buckets, or chooses one of them.
+	// Bucket replaces the configured buckets, or chooses one of them. With Servers, its CAFile is for them.
 	Bucket bucketflags.Flags
 
 	// NodeName is this node's name in the inventory (--as). If it is empty, the hostname is used.
@@ -71,6 +73,9 @@ type Options struct {
 	FleetRequest *fleetproto.Request
 	// ListenFile is set for fleet --listen. The node listens on its ports for as long as this file exists.
 	ListenFile string
+
+	// typedLogin is set by [NewObserver].
+	typedLogin typedLogin
 }
 
 // Validate returns an error if an option is invalid or contradicts another.

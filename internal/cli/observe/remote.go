@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/mesh"
 	"carbonio-check/discovery"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/remote"
@@ -22,9 +23,11 @@ import (
 	"carbonio-check/runner"
 )
 
-// validateServers returns an error for an option that contradicts --servers.
+// validateServers returns an error for an option that contradicts --servers, or needs it.
 func (o Options) validateServers() error {
 	switch {
+	case len(o.Servers) == 0 && o.Login.isGiven():
+		return errors.New("--user and --password-file need postgres or ldap with --servers; other runs take a login from a configuration (-c)")
 	case len(o.Servers) == 0:
 		return nil
 	case o.HasInventory():
@@ -49,6 +52,10 @@ func parseServers(lists []string, selection runner.Selection) (remote.Servers, e
 		if selection.HasOnlyModules(cluster.Subject) {
 			return remote.ParseServers(cluster, strings.Join(lists, ","))
 		}
+	}
+
+	if slices.Contains(xslices.Map(selection.RequestedNames(), checkid.SubjectOf), mesh.Module.Name) {
+		return remote.Servers{}, errors.New("only its own nodes can check Consul, so run carbonio-check fleet consul -i INVENTORY, which uses SSH")
 	}
 	return remote.Servers{}, fmt.Errorf("name exactly one of kafka, postgres and ldap, or checks of one of them; example: %s", remote.Kafka.Example())
 }

@@ -57,7 +57,7 @@ func BuildScope(
 		return checks.Scope{}, host, err
 	}
 
-	host.Secret = loaded.RestrictSecrets(host.Secret)
+	host.Secret = opts.typedLogin.addPasswordTo(loaded.RestrictSecrets(host.Secret))
 	if opts.FleetRequest != nil {
 		host.Secret = opts.FleetRequest.LookupSecret
 	}
@@ -87,6 +87,7 @@ func BuildScope(
 	if remote.IsRun(scope) && !opts.NamesConfig {
 		removeLogins(&scope)
 	}
+	opts.typedLogin.applyTo(&scope)
 	chooseBucketStyle(ctx, scope, host)
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
@@ -345,7 +346,7 @@ func (b scopeBuilder) loadTopology(
 		if inventoryName, found := findNodeName(topology, nodeName); found {
 			nodeName = inventoryName
 		} else if !b.selection.RunsAnywhere() {
-			return "", platform.Topology{}, notInInventoryError(nodeName, inventory.File, topology, b.opts.NodeName != "")
+			return "", platform.Topology{}, b.notInInventoryError(nodeName, inventory.File, topology)
 		}
 	}
 

@@ -29,6 +29,8 @@ type Cluster struct {
 	DefaultPort int
 	// ExampleServers is a typical value of --servers.
 	ExampleServers string
+	// DefaultUser logs in if --password-file is given without a user. It is empty if the cluster is checked without a login.
+	DefaultUser string
 }
 
 // The clusters that can be checked remotely.
@@ -50,6 +52,7 @@ var (
 		PortName:       "Patroni's REST API",
 		DefaultPort:    8008,
 		ExampleServers: "10.0.0.11,10.0.0.12",
+		DefaultUser:    "carbonio_adm",
 	}
 	LDAP = Cluster{
 		Subject:        "directory",
@@ -59,6 +62,7 @@ var (
 		PortName:       "plain LDAP or StartTLS",
 		DefaultPort:    389,
 		ExampleServers: "ldap1.example.com,ldap2.example.com",
+		DefaultUser:    "cn=config",
 	}
 
 	Clusters = []Cluster{Kafka, Patroni, LDAP}

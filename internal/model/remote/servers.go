@@ -67,7 +67,7 @@ func ParseServers(cluster Cluster, list string) (Servers, error) {
 func parseServer(item string, defaultPort int) (host string, port int, err error) {
 	// These errors do not quote the item, because it may hold a password.
 	if strings.ContainsAny(item, "@=") {
-		return "", 0, errors.New("expected HOST or HOST:PORT; a login belongs in a configuration (-c)")
+		return "", 0, errors.New("expected HOST or HOST:PORT; give a login with --user and --password-file")
 	}
 	if strings.HasPrefix(strings.ToLower(item), "ldaps://") {
 		return "", 0, errors.New("LDAPS is not supported; name the port for plain LDAP or StartTLS as HOST or HOST:PORT, usually 389")

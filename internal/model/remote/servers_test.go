@@ -41,7 +41,7 @@ func TestParseServersNamesTheMistake(t *testing.T) {
 		"a:65536":           "1 to 65535",
 		"LDAPS://a:636":     "LDAPS is not supported",
 		"ldap://a":          "not a URL",
-		"admin:hunter2@a:1": "a login belongs in a configuration",
+		"admin:hunter2@a:1": "give a login with --user and --password-file",
 		tooMany.String():    "more than 64",
 	} {
 		_, err := ParseServers(Kafka, list)
