@@ -145,13 +145,17 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
 			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), address.Port(node, postgresPort))
 	case data.UnverifiedReason != "":
+		remedy := checks.Fixf(
+			"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
+				"logins.postgres_unverified.", remote.HostOf(node))
+		if remote.HasTypedServers(c.scope) {
+			remedy = remedy.Then(checks.Fixf("If the server has a certificate from a private CA, give that CA with --ca-file."))
+		}
 		// Observations of 0.8.0 and earlier have the placeholder.
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s because the server's identity could not be verified: %s",
 			node, strings.TrimPrefix(data.UnverifiedReason, placeholderAddress)).
-			WithRemedy(checks.Fixf(
-				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
-					"logins.postgres_unverified.", remote.HostOf(node)))
+			WithRemedy(remedy)
 	case refusal.Code == sqlStateTooManyConnections:
 		finding := connectionsCheck.Fail(result, node,
 			"PostgreSQL on %s is refusing logins because it has too many connections", node).
