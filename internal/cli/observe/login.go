@@ -55,7 +55,10 @@ func (f LoginFlags) waitForPassword(ctx context.Context) (string, error) {
 	case <-done:
 		return f.ReadPassword()
 	case <-ctx.Done():
-		return "", fmt.Errorf("the run has ended while it was waiting for the end of %s", f.PasswordFile)
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return "", app.ExitInterrupted
+		}
+		return "", fmt.Errorf("the deadline has passed while waiting for the end of %s", f.PasswordFile)
 	}
 }
 
@@ -134,7 +137,7 @@ func (l typedLogin) applyTo(scope *checks.Scope) {
 	if l.cluster == remote.Patroni {
 		typed := xslices.Filter(scope.Topology.Nodes, remote.IsTyped)
 		scope.Settings[unverifiedPostgresSetting] = xslices.Map(platform.NodeNames(typed), remote.HostOf)
-		scope.Notes = slices.Insert(scope.Notes, 0, "the servers in --servers get the login without a verified certificate, "+
+		scope.Notes = slices.Insert(scope.Notes, 0, "the servers in --servers may get the login without a verified certificate, "+
 			"because --password-file counts as "+unverifiedPostgresSetting)
 	}
 }
