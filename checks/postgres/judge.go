@@ -113,7 +113,7 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	var available cluster.PollResult[clusterMember]
 	for _, member := range c.Members {
 		if member.isOutOfReach() {
-			findings = append(findings, c.skipOutOfReach(member)...)
+			findings = append(findings, c.judgeOutOfReach(member)...)
 		} else {
 			membership := times.WarnIfSlow(c.judgeMembership(member), member, "Patroni")
 			if membership.Status == checks.Warn && member.latestStatus().isInTransition() {
@@ -123,7 +123,11 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 			findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
 		}
 
-		if c.isLeader(member) == cluster.Yes {
+		switch {
+		case c.isLeader(member) == cluster.Yes && member.isPostgresHanging():
+			available.Unseen = append(available.Unseen, member)
+			continue
+		case c.isLeader(member) == cluster.Yes:
 			available.Yes = append(available.Yes, member)
 			continue
 		}

@@ -56,11 +56,8 @@ func (c clusterState) judgeLeader() checks.Finding {
 			WithRemedy(wraparoundCheck.Remedy.OnNode(node)).
 			CausedBy(wraparoundCheck.Ref(clusterTarget))
 
-	case c.mayBeDead(leader):
-		return c.reportSilentLeader(leader)
-
-	case c.isUnconfirmedLeader(leader):
-		return c.reportUnconfirmedLeader(leader)
+	case leader.isPostgresHanging():
+		return c.reportHangingPostgres(leaderCheck, clusterTarget, leader).AsOutage()
 
 	case leader.IsFull:
 		return c.reportFullLeader(leader)
@@ -75,6 +72,19 @@ func (c clusterState) judgeLeader() checks.Finding {
 	}
 	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the PostgreSQL leader%s", node, c.missingStatusSuffix()).
 		Got("%s", c.describeRoles())
+}
+
+// reportHangingPostgres returns the failure for a member whose PostgreSQL lets no client in. Patroni keeps its own connection,
+// so it neither notices that nor fails over.
+func (c clusterState) reportHangingPostgres(check *checks.Check, target string, member clusterMember) checks.Finding {
+	node := member.Node()
+
+	finding := check.Fail(c.provenance, target, "PostgreSQL on %s %s, although Patroni reports it as running", node, member.PostgresContact).
+		Want("a response to a new connection").
+		WithRemedy(checks.Fixf("Find out whether PostgreSQL's main process is stopped (state T) or waits for a disk (state D).").
+			InspectOn(node, "ps -o pid,stat,wchan,cmd -C postgres,postmaster\n%s", showJournalCommand)).
+		CausedBy(serverCheck.Ref(node), dataDiskRef(node))
+	return headline.Mark(finding, "PostgreSQL hangs", "PostgreSQL responds again")
 }
 
 // reportFullLeader returns the failure for a leader that has no free connection.
@@ -136,6 +146,13 @@ func (c clusterState) reportMissingLeader() checks.Finding {
 	switch {
 	case len(c.membersReportingPause()) > 0:
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
+	case lockIsHeld && c.entryOf(holder).Role == rolePromoted:
+		finding = leaderCheck.Fail(c.provenance, clusterTarget,
+			"%s holds the leader lock, but its promotion has not finished, so no node accepts writes", holder.Node()).
+			WithRemedy(checks.Fixf("PostgreSQL must first replay all WAL that it has received. If this lasts, find out what holds up the replay.").
+				InspectOn(holder.Node(), "ps -o pid,stat,wchan,cmd -C postgres\n%s", showJournalCommand)).
+			CausedBy(dataDiskRef(holder.Node()))
+		finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but Patroni reports the state of its PostgreSQL server as %q",

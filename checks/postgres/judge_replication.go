@@ -66,6 +66,10 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		return finding.WithRemedy(c.rejoinReplicaRemedy(replica))
 	}
 
+	if replica.isPostgresHanging() {
+		return c.reportHangingPostgres(replicasCheck, node, replica)
+	}
+
 	if !hasLeader || leader.lacksStatus() {
 		finding := replicasCheck.Unknown(replica, node,
 			"replication on %s could not be checked because %s", node, c.describeLeaderProblem())
@@ -77,12 +81,6 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	finding := c.judgeStreaming(replica, leader, lag)
 	if finding.Status == checks.Fail {
 		finding = finding.CausedBy(dataDiskRef(node))
-	}
-	if c.mayBeDead(leader) {
-		finding.MayBeConsequence = true
-		finding = finding.CausedBy(leaderCheck.Ref(clusterTarget)).WithEvidence("silent", "%s", c.silenceOf(leader))
-	} else if c.mayBeDead(replica) {
-		finding = finding.WithEvidence("silent", "%s", c.silenceOf(replica))
 	}
 	if c.isLagKnown(replica, leader) {
 		finding = finding.WithMeasurement(replayLagMetric, float64(lag.unreplayed()))
@@ -163,7 +161,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 			return finding
 		}
 		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
-	case connectionState != stateStreaming:
+	case connectionState != stateStreaming && !lag.receivesNothing():
 		return fault.Rejoining.On(node).Mark(replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is catching up with %s, and its connection is in the state %q", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
@@ -192,7 +190,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 	switch {
 	case !c.isLagKnown(replica, leader):
 		return replicasCheck.Unknown(replica, node, "%s did not report how much WAL it has written", leader.Node())
-	case replica.latestStatus().WAL.ReplayPaused:
+	case replica.latestStatus().WAL.ReplayPaused && !lag.receivesNothing():
 		return replicasCheck.Warn(replica, node, "%s is receiving WAL, but replay is paused", node).
 			Want("active WAL replay").
 			WithRemedy(checks.Fixf("Find out why replay was paused, because the replica may hold the last copy of rows that "+
@@ -203,6 +201,14 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 			Want("%s", want).
 			WithRemedy(lagRemedy)
 		return headline.Mark(finding, "PostgreSQL replica is stuck behind", "PostgreSQL replica is in sync again")
+	case lag.receivesNothing():
+		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is receiving nothing", node, distance).
+			Want("new WAL within %v", maxReceiveWait).
+			WithRemedy(checks.Fixf("Check that %s can reach PostgreSQL on %s. If it can, find out whether its walreceiver hangs.", node, leader.Node()).
+				InspectOn(node, "ps -o pid,stat,wchan,cmd -C postgres\n%s", showJournalCommand))
+		finding = headline.Mark(finding, "PostgreSQL replica is stuck behind", "PostgreSQL replica is in sync again")
+		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
+
 	case lag.isBehind() && waitsForWAL:
 		warning := replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is %s behind the leader and is receiving WAL more slowly than %s writes it",

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
@@ -19,6 +20,8 @@ type failoverReadiness struct {
 	// member can take over.
 	reason checks.Text
 	remedy checks.Remedy
+	// isHidden is set if the readiness is uncertain only because the member or its leader is out of reach.
+	isHidden bool
 }
 
 // notReadyForFailover returns the readiness of a member that cannot take over. reason is a string or a [checks.Text].
@@ -87,9 +90,11 @@ func (c clusterState) assessReplicaFreshness(
 ) failoverReadiness {
 	status := replica.latestStatus()
 	failed := replication.Status == checks.Fail
+	lag := c.measureLag(replica, leader)
+	mayBeCutOff := lag.lacksWAL() && lag.hasReceivedMore == cluster.Unknown && c.replicationState(replica) != ""
 
 	switch {
-	case failed && status.State != stateRunning, status.State == stateCreatingReplica:
+	case failed && status.State != stateRunning, status.State == stateCreatingReplica, replica.isPostgresHanging():
 		return notReadyForFailover(replication.Message)
 	case c.exceedsFailoverLag(replica, leader):
 		readiness := notReadyForFailover("its lag exceeds maximum_lag_on_failover")
@@ -110,6 +115,10 @@ func (c clusterState) assessReplicaFreshness(
 		return maybeReadyForFailover("it must first replay the WAL that it has received")
 	case replica.Cluster == nil && !replica.isOutOfReach():
 		return maybeReadyForFailover("it did not return the member list")
+	case mayBeCutOff:
+		readiness := maybeReadyForFailover("it is behind, and was not seen to receive WAL")
+		readiness.isHidden = hasOnlyListedLag(replica, leader)
+		return readiness
 	}
 	return failoverReadiness{canTakeOver: cluster.Yes}
 }
@@ -125,6 +134,8 @@ func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) fa
 	switch {
 	case replica.Contact.State == "":
 		return maybeReadyForFailover("it could not be checked")
+	case c.isUnconfirmed(replica) && (remote.IsRun(c.scope) || c.replicationState(replica) == stateStreaming):
+		return maybeReadyForFailover(problem)
 	case c.replicationState(replica) != stateStreaming, replica.Contact.State == peer.Refused:
 		return notReadyForFailover(problem)
 	case replica.Contact.ReachedHost(), !isCloseBehind:
@@ -265,18 +276,32 @@ func (c clusterState) judgeFailureTolerance(
 		if leader := leaders.Yes[0]; c.isMissingUnmanagedStandby(leader) {
 			failure = failure.CausedBy(writesCheck.Ref(leader.Node()))
 		}
+	case leaders.Yes[0].isPostgresHanging():
+		return c.Unknown(failureToleranceCheck, "redundancy is unknown because the leader's PostgreSQL hangs").
+			CausedBy(leaderCheck.Ref(clusterTarget))
+
 	case c.isFailsafeActive():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL is running in failsafe mode, so it will stop if any database node fails")
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
+		working := checks.Textf("%d", len(service.Able))
+		if len(service.Unseen) > 0 {
+			working = checks.Textf("at least %s", working)
+		}
 		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
-			"%d of %d database nodes are working, so PostgreSQL can lose %s if %s keeps its quorum",
-			len(service.Able), len(service.Members), checks.CountOf(spare, "more node"), c.dcsName())
+			"%s of %d database nodes are working, so PostgreSQL can lose %s if %s keeps its quorum",
+			working, len(service.Members), checks.CountOf(spare, "more node"), c.dcsName())
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
 			"redundancy is unknown because %s may also be acting as the PostgreSQL leader", formatNodes(leaders.Unseen)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
+	case survivesOneLoss == cluster.Unknown && xslices.All(service.Unseen, func(node string) bool { return readiness[node].isHidden }):
+		// Under load the list nearly always shows a lag, so a healthy cluster would never pass behind a firewall.
+		skip := failureToleranceCheck.Skip(c.provenance, clusterTarget,
+			"Patroni lists a lag, and this machine cannot see whether WAL arrives on %s", listNames(service.Unseen))
+		return remoteview.NotChecked(skip, "failover", "a member is out of reach")
+
 	case survivesOneLoss == cluster.Unknown:
 		finding := c.Unknown(failureToleranceCheck,
 			"redundancy is unknown because PostgreSQL is known to be working only on %s%s",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/x/xtime"
 )
 
@@ -16,6 +17,10 @@ const (
 	maxLagRequeries = 2
 	// leaderPositionTimeout keeps a silent leader from using up the time of a replica's probe.
 	leaderPositionTimeout = time.Second
+
+	// maxReceiveWait is how long a replica that lacks WAL may receive none. A healthy leader sends it within
+	// milliseconds, but a bulk load can hold up the replica's disk.
+	maxReceiveWait = 3 * time.Second
 )
 
 // lagLimits holds the numbers of WAL bytes by which a replica may be behind.
@@ -38,6 +43,8 @@ type lagReading struct {
 	listed lagBytes
 	// standsStill is set if the replica replayed nothing between its first and its last status.
 	standsStill bool
+	// hasReceivedMore says whether the replica's WAL grew after its first status. It is unknown without a second look.
+	hasReceivedMore cluster.Tristate
 }
 
 // compareWithLeader returns the lag of the member's last status behind the leader's WAL position.
@@ -48,8 +55,24 @@ func (d patroniData) compareWithLeader(self patroniTarget, written int64, limits
 		wal:         d.latestStatus().WAL,
 		listed:      d.findListedMember(self).Lag,
 		standsStill: d.Status != nil && d.LaterStatus != nil && d.LaterStatus.WAL.Replayed == d.Status.WAL.Replayed,
+
+		hasReceivedMore: d.hasReceivedMore(),
 	}
 }
+
+func (d patroniData) hasReceivedMore() cluster.Tristate {
+	if d.Status == nil || d.LaterStatus == nil && d.LaterWALEnd == 0 {
+		return cluster.Unknown
+	}
+	return cluster.FromBool(max(d.LaterWALEnd, d.latestStatus().WAL.end()) > d.Status.WAL.end())
+}
+
+// lacksWAL reports whether the leader has written WAL that has not reached the replica.
+func (r lagReading) lacksWAL() bool { return r.written > r.wal.end() }
+
+// receivesNothing reports whether the replica is cut off from its leader, however small its lag is so far. Both ends
+// call the connection "streaming" until wal_sender_timeout has passed.
+func (r lagReading) receivesNothing() bool { return r.lacksWAL() && r.hasReceivedMore == cluster.No }
 
 // unreplayed returns the number of WAL bytes that the replica has not replayed.
 func (r lagReading) unreplayed() int64 { return max(0, r.written-r.wal.Replayed) }
@@ -63,7 +86,7 @@ func (r lagReading) isBehind() bool {
 // preventsFailover reports whether the replica is too far behind for Patroni to promote it. Patroni's figure must
 // confirm the difference between the WAL positions, because a busy leader keeps writing between the probe's requests.
 func (r lagReading) preventsFailover() bool {
-	return r.written-max(r.wal.Received, r.wal.Replayed) > r.limits.failover && r.isListedAsBehind()
+	return r.written-r.wal.end() > r.limits.failover && r.isListedAsBehind()
 }
 
 func (r lagReading) isListedAsBehind() bool {
@@ -76,7 +99,7 @@ type leaderPosition struct {
 	Written int64
 }
 
-// fetchLeaderPosition returns the position of the leader from which the member streams. It returns nil if there is no
+// fetchLeaderPosition returns the position of the leader whose WAL the member receives. It returns nil if there is no
 // such leader, or if it does not respond. The address comes from the topology, never from a server's response.
 func (d patroniData) fetchLeaderPosition(ctx context.Context, network checks.Network, self patroniTarget) *leaderPosition {
 	i := slices.IndexFunc(self.Ask.members, func(member patroniTarget) bool { return d.findListedMember(member).isLeader() })
@@ -91,7 +114,10 @@ func (d patroniData) fetchLeaderPosition(ctx context.Context, network checks.Net
 	defer client.Close()
 
 	status, _, err := client.fetchStatus(ctx)
-	if err != nil || status.leaderPosition() == 0 || status.replicationStateOf(d.findListedMember(self).Name) != stateStreaming {
+	if err != nil || status.leaderPosition() == 0 {
+		return nil
+	}
+	if entry := d.findListedMember(self); status.replicationStateOf(entry.Name) == "" && entry.Tags.Replicatefrom == nil {
 		return nil
 	}
 	return &leaderPosition{Node: leader.Node, Written: status.leaderPosition()}
@@ -128,11 +154,33 @@ func (d *patroniData) requeryWhileBehind(ctx context.Context, network checks.Net
 	}
 }
 
+// awaitNewWAL queries a replica that lacks WAL until it has received some, or until the deadline. Under load the first
+// query usually shows that. If the probe's time runs out first, there has been no second look.
+func (d *patroniData) awaitNewWAL(ctx context.Context, client httpClient, deadline time.Time) {
+	if d.LeaderPosition == nil || d.LeaderPosition.Written <= d.latestStatus().WAL.end() || d.hasReceivedMore() == cluster.Yes {
+		return
+	}
+
+	for {
+		status, _, err := client.fetchStatus(ctx)
+		if err != nil {
+			return
+		}
+		if end := status.WAL.end(); end > d.Status.WAL.end() || !time.Now().Before(deadline) {
+			d.LaterWALEnd = end
+			return
+		}
+		if !checks.WaitBeforeRetry(ctx) {
+			return
+		}
+	}
+}
+
 // isFullyComparedReplica reports whether a replica and its leader responded to every kind of request. Such a probe is
 // slow because of its own pauses, so a busy machine is no reason to discard the lag that it found.
 func (d patroniData) isFullyComparedReplica() bool {
-	return d.LeaderPosition != nil && d.LaterStatus != nil && d.LaterStatus.State == stateRunning &&
-		d.HistoryError == nil && d.Config != nil
+	return d.LeaderPosition != nil && d.hasReceivedMore() != cluster.Unknown && d.latestStatus().State == stateRunning &&
+		d.HistoryError == nil && d.Config != nil && d.PostgresContact.State == ""
 }
 
 // measureLag returns the replica's lag as its own probe last saw it. If that probe did not read this leader, it compares

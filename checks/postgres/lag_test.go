@@ -27,12 +27,13 @@ func TestOnlyLastingLagIsReported(t *testing.T) {
 		want      checks.Status
 	}{
 		"no lag":                     {lagMiB: []int{0}, want: checks.Pass},
-		"tolerated lag":              {lagMiB: []int{10}, want: checks.Pass},
+		"tolerated lag":              {lagMiB: []int{10, 10}, want: checks.Pass},
 		"an outdated listing":        {lagMiB: []int{0, 0}, listedMiB: 30, want: checks.Pass},
 		"a burst that is not listed": {lagMiB: []int{17, 5}, want: checks.Pass},
 		"a slow second":              {lagMiB: []int{10, 25, 5}, listedMiB: 10, want: checks.Pass},
 		"a short stall":              {lagMiB: []int{10, 30, 50, 5}, listedMiB: 10, want: checks.Pass},
 		"always two seconds behind":  {lagMiB: []int{40, 40, 40, 40}, listedMiB: 40, want: checks.Warn},
+		"a stall of a small lag":     {lagMiB: []int{1, 21, 41, 1}, want: checks.Pass},
 		"stuck":                      {lagMiB: []int{10, 30, 50, 70}, listedMiB: 10, want: checks.Fail},
 	}
 
@@ -68,6 +69,57 @@ func TestOnlyLastingLagIsReported(t *testing.T) {
 	}
 }
 
+// Both ends call a cut connection "streaming" for a minute, and Patroni lists a lag that is seconds old.
+func TestReplicaMustReceiveWhatItLacks(t *testing.T) {
+	const written = 100 << 20
+	tests := map[string]struct {
+		// arrival is when the leader's last 500 bytes reach the replica.
+		arrival, wantWait time.Duration
+		isReplayPaused    bool
+		want              []string
+	}{
+		"at once":         {want: []string{"pass postgres.replicas", "pass postgres.tolerance"}},
+		"late":            {arrival: 2 * time.Second, wantWait: 2 * time.Second, want: []string{"pass postgres.replicas", "pass postgres.tolerance"}},
+		"never":           {arrival: time.Hour, wantWait: maxReceiveWait, want: []string{"is receiving nothing", "fail postgres.tolerance"}},
+		"paused, and cut": {arrival: time.Hour, wantWait: maxReceiveWait, isReplayPaused: true, want: []string{"is receiving nothing"}},
+		"only paused":     {isReplayPaused: true, want: []string{"warn postgres.replicas", "pass postgres.tolerance"}},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start := time.Now()
+				rendered := judgePatroniWith(t, func(address, path string) string {
+					received := written
+					if time.Since(start) < test.arrival {
+						received -= 500
+					}
+
+					switch {
+					case path == "/cluster":
+						return `{"members": [{"name": "svc1.example.com", "role": "leader", "state": "running"},
+							{"name": "svc2.example.com", "role": "replica", "state": "streaming", "lag": 500}]}`
+					case path == "/history":
+						return "[]"
+					case path == "/config":
+						return `{"ttl": 30}`
+					case address == "10.0.0.1:8008":
+						return fmt.Sprintf(`{"state": "running", "role": "primary", "xlog": {"location": %d},
+							"replication": [{"application_name": "svc2.example.com", "state": "streaming"}]}`, written)
+					}
+					return fmt.Sprintf(`{"state": "running", "role": "replica",
+						"xlog": {"received_location": %d, "replayed_location": %d, "paused": %t}}`, received, written-500, test.isReplayPaused)
+				})
+
+				for _, want := range test.want {
+					assert.Contains(t, rendered, want)
+				}
+				assert.Equal(t, test.wantWait, time.Since(start))
+			})
+		})
+	}
+}
+
 // judgePatroniWith runs the Patroni probe against two members that reply with respond, and returns the findings.
 func judgePatroniWith(t *testing.T, respond func(address, path string) string) string {
 	const node = "mbox1.example.com"
@@ -88,7 +140,7 @@ func judgePatroniWith(t *testing.T, respond func(address, path string) string) s
 	for _, target := range targets {
 		data, err := queryPatroni(timeoutContext(t, 5*time.Second), host.Network, host.Network, target)
 		require.NoError(t, err)
-		assert.Equal(t, data.LaterStatus != nil, patroniProbe.Certain(data), "a pause is no sign of an overload")
+		assert.Equal(t, data.LaterStatus != nil || data.LaterWALEnd > 0, patroniProbe.Certain(data), "a pause is no sign of an overload")
 
 		encoded, err := json.Marshal(data)
 		require.NoError(t, err)

@@ -34,8 +34,10 @@ const (
 
 	// requeryDelay is the pause before a probe repeats a query, for example to see whether a lagging replica advances.
 	requeryDelay = time.Second
-	// admissionTimeout limits the wait for the leader's first reply to a new connection.
+	// admissionTimeout limits the wait for PostgreSQL's first reply to a new connection.
 	admissionTimeout = 500 * time.Millisecond
+	// hangTimeout does the same for a server that has missed admissionTimeout.
+	hangTimeout = 3 * time.Second
 	// maxElectionRequeries limits how often a member is queried again while the leader changes.
 	maxElectionRequeries = 10
 
@@ -68,7 +70,7 @@ type patroniData struct {
 	// Contact is the connection failure of the status request, if there was one.
 	// Patroni gets its status from PostgreSQL, so the other requests may still succeed when PostgreSQL hangs.
 	Contact peer.Contact `json:"contact,omitzero"`
-	// PostgresContact records whether PostgreSQL itself responds. It is set only if Patroni returned no status.
+	// PostgresContact records whether PostgreSQL itself responds. If Patroni returned a status, it is set only for a hang.
 	PostgresContact peer.Contact `json:"database,omitzero"`
 	// RequiredCredential is what the API demands, such as "a login". Only a remote run sets it.
 	RequiredCredential string `json:"required_credential,omitempty"`
@@ -86,6 +88,9 @@ type patroniData struct {
 	// The probe repeats the request only if the cluster was changing or the member was behind.
 	LaterStatus *memberStatus   `json:"later,omitempty"`
 	Cluster     *clusterListing `json:"cluster,omitempty"`
+	// LaterWALEnd is the end of a replica's WAL at a second look, which it gets if it lacked some of the leader's.
+	LaterWALEnd int64 `json:"later_wal_end,omitempty"`
+
 	// LeaderPosition is the position with which a streaming replica's last status is compared. It is nil for other
 	// members, if the leader did not respond, and in observations of 0.4.0 and earlier.
 	LeaderPosition *leaderPosition `json:",omitempty"`
@@ -117,7 +122,7 @@ func (d patroniData) numericSetting(key string) (int64, bool) {
 
 // findListedMember looks up the given node in the member list that this Patroni returned. It returns the zero value if
 // the node is not listed. It first searches by node name, because Carbonio's Ansible playbook names each member after
-// its node. It then searches by address, and on a shared host also by port.
+// its node. It then searches by host, on a shared host also by port, and last by the node's short name.
 func (d patroniData) findListedMember(target patroniTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
@@ -134,9 +139,14 @@ func (d patroniData) findListedMember(target patroniTarget) listedMember {
 	}
 
 	host, port, _ := net.SplitHostPort(target.Address)
-	found := xslices.Filter(members, func(m listedMember) bool { return host != "" && m.Host == host })
+	found := xslices.Filter(members, func(m listedMember) bool {
+		return m.Host != "" && (m.Host == host || strings.EqualFold(m.Host, target.Node))
+	})
 	if len(found) > 1 || sharesHost(target.Node) {
 		found = xslices.Filter(found, func(m listedMember) bool { return strconv.Itoa(m.apiPort()) == port })
+	}
+	if shortName, _, _ := strings.Cut(target.Node, "."); len(found) == 0 && target.Ask.Member == nil {
+		found = xslices.Filter(members, func(m listedMember) bool { return strings.EqualFold(m.Name, shortName) })
 	}
 	if len(found) == 0 {
 		return listedMember{}
@@ -205,25 +215,32 @@ func observePatroni(ctx context.Context, host checks.Host, target patroniTarget)
 		}
 	}
 
-	if address := postgresAddress(target); address != "" && !target.Ask.mayLackPatroni && data.latestStatus().isRunningLeader() {
-		data.IsFull = isOutOfConnections(ctx, host.Network, address)
+	if address := postgresAddress(target); address != "" && !target.Ask.mayLackPatroni && data.latestStatus().State == stateRunning {
+		data.testAdmission(ctx, host.Network, address)
 	}
 	return data, err
 }
 
-// isOutOfConnections reports whether the PostgreSQL next to a Patroni refuses every client because it has too many.
-// PostgreSQL reports that before it asks for a password, so no login is needed. One refusal is not enough, because the
-// other probes of this run may hold the last connections for a moment.
-func isOutOfConnections(ctx context.Context, network checks.Network, address string) bool {
-	isRefused := func() bool {
-		// A firewall may drop the connection, because not every node needs the database.
-		ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+// testAdmission records whether the PostgreSQL next to a Patroni hangs, or refuses every client because it has too many.
+// Both show before PostgreSQL asks for a password, so no login is needed. One attempt is not enough, because a busy
+// server may be slow, and the other probes of this run may hold the last connections for a moment.
+func (d *patroniData) testAdmission(ctx context.Context, network checks.Network, address string) {
+	connect := func(timeout time.Duration) serverData {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-
 		reply, _ := startLogin(ctx, network, address)
-		return reply.Refusal.Code == sqlStateTooManyConnections
+		return reply
 	}
-	return isRefused() && xtime.Sleep(ctx, requeryDelay) && isRefused()
+
+	// The first attempt is short, because a firewall may drop it: not every node needs the database.
+	switch reply := connect(admissionTimeout); {
+	case reply.Contact.State == peer.AcceptsButSilent:
+		if contact := connect(hangTimeout).Contact; contact.State == peer.AcceptsButSilent {
+			d.PostgresContact = contact
+		}
+	case reply.Refusal.Code == sqlStateTooManyConnections && d.latestStatus().hasLeaderRole():
+		d.IsFull = xtime.Sleep(ctx, requeryDelay) && connect(admissionTimeout).Refusal.Code == sqlStateTooManyConnections
+	}
 }
 
 // queryPatroni sends all requests at once, so that one that hangs on Consul cannot hide the member's own status.
@@ -280,8 +297,10 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 	data.ClusterError = dial.OptionalError(clusterErr)
 	data.HistoryError = dial.OptionalError(historyErr)
 	data.LeaderPosition = data.fetchLeaderPosition(ctx, apiNetwork, target)
+	receiveDeadline := time.Now().Add(maxReceiveWait)
 	data.requeryWhileChanging(ctx, statusClient, dcsClient, target)
 	data.requeryWhileBehind(ctx, apiNetwork, statusClient, target)
+	data.awaitNewWAL(ctx, statusClient, receiveDeadline)
 	data.ResponseTimes = meter.Finish()
 
 	if errors.Is(ctx.Err(), context.Canceled) {

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
 )
 
 // A silentListener drops what a server writes before TLS begins. Like Patroni, the server then hangs up on plain HTTP.
@@ -65,22 +66,33 @@ func TestPatroniOverTLS(t *testing.T) {
 	require.Empty(t, data.Contact)
 }
 
-// A leader counts as full only if it refuses two connections in a row.
-func TestIsOutOfConnections(t *testing.T) {
-	for refusals, want := range []bool{false, false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			var attempts atomic.Int32
-			network := checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
-				reply := replyWith(&pgproto3.AuthenticationMD5Password{})
-				if int(attempts.Add(1)) <= refusals {
-					reply = replyWith(&pgproto3.ErrorResponse{Code: sqlStateTooManyConnections})
-				}
+// A leader counts as full, or as hanging, only if it fails two connections in a row.
+func TestAdmission(t *testing.T) {
+	refuse := replyWith(&pgproto3.ErrorResponse{Code: sqlStateTooManyConnections})
+	admit := func(t *testing.T, failures int, fail func(net.Conn)) patroniData {
+		var attempts atomic.Int32
+		network := checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			if int(attempts.Add(1)) <= failures {
+				go fail(server)
+			} else {
+				go handleConnection(server, replyWith(&pgproto3.AuthenticationMD5Password{}))
+			}
+			return client, nil
+		}}
 
-				client, server := net.Pipe()
-				go handleConnection(server, reply)
-				return client, nil
-			}}
-			require.Equal(t, want, isOutOfConnections(t.Context(), network, "10.0.0.1:8008"))
+		data := patroniData{Status: &memberStatus{State: stateRunning, Role: "primary"}}
+		data.testAdmission(t.Context(), network, "10.0.0.1:5432")
+		return data
+	}
+
+	for failures, want := range []bool{false, false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			full := admit(t, failures, func(server net.Conn) { handleConnection(server, refuse) })
+			require.Equal(t, want, full.IsFull)
+
+			hanging := admit(t, failures, func(server net.Conn) { _, _ = io.Copy(io.Discard, server) })
+			require.Equal(t, want, hanging.PostgresContact.State == peer.AcceptsButSilent)
 		})
 	}
 }

@@ -69,7 +69,16 @@ const maxIdentifierBytes = 63
 // roleStandbyLeader is the role of the leader in a standby cluster, which replicates from another cluster.
 const roleStandbyLeader = "standby_leader"
 
+// rolePromoted is listed since Patroni 5 for a member that holds the leader lock, but is still in recovery
+// (cluster_as_json in https://github.com/patroni/patroni/blob/v5.0.0/patroni/utils.py).
+const rolePromoted = "promoted"
+
 func (s memberStatus) isInTransition() bool { return slices.Contains(transitionalStates, s.State) }
+
+// isDown reports whether PostgreSQL is neither running nor changing its state.
+func (s memberStatus) isDown() bool {
+	return s.State != stateRunning && s.State != stateStreaming && !s.isInTransition()
+}
 
 // hasLeaderRole reports whether the member was the leader when Patroni last queried PostgreSQL.
 // Patroni 2 and 3 call that role "master", and Patroni 4 calls it "primary".
@@ -122,6 +131,9 @@ type walPositions struct {
 	Replayed     int64 `json:"replayed_location,omitempty"`
 	ReplayPaused bool  `json:"paused,omitempty"`
 }
+
+// end returns the end of the WAL that a replica has. It has received none since its start if it replays from an archive.
+func (w walPositions) end() int64 { return max(w.Received, w.Replayed) }
 
 // A walSender is a server's connection to one of its replicas.
 type walSender struct {
@@ -193,7 +205,10 @@ func (m listedMember) apiPort() int {
 	return int(port)
 }
 
-func (m listedMember) isLeader() bool { return m.Role == "leader" || m.Role == roleStandbyLeader }
+// isLeader reports whether the member holds the leader lock.
+func (m listedMember) isLeader() bool {
+	return m.Role == "leader" || m.Role == roleStandbyLeader || m.Role == rolePromoted
+}
 
 // isSynchronousStandby reports whether commits wait for this member, or for a quorum that includes it.
 func (m listedMember) isSynchronousStandby() bool {

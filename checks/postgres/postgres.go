@@ -26,6 +26,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/model/support"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -49,6 +50,7 @@ var Module = &checks.Module{
 		archiveWaitSetting,
 		lockWaitSetting,
 	},
+	SecondLook:  &checks.SecondLook{Program: remote.Patroni.Program, Probe: patroniProbe, SilentMembers: findSilentMembers},
 	Judge:       judgePostgres,
 	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,

@@ -94,9 +94,6 @@ func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 		diagnose = showJournalAndDiskRemedy(node)
 	}
 
-	if c.mayBeDead(replica) {
-		return showPatroniStatusRemedy(node)
-	}
 	if c.isFromOtherCluster(replica) {
 		return diagnose.Then(otherDatabaseAdvice)
 	}

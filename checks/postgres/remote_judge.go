@@ -118,15 +118,18 @@ func (c clusterState) silenceOf(member clusterMember) remoteview.Silence {
 	return remoteview.NewSilence(member.Node(), port, member.Contact)
 }
 
-// skipOutOfReach returns the skips of the checks that need the member's own response.
-func (c clusterState) skipOutOfReach(member clusterMember) []checks.Finding {
-	return xslices.Map([]*checks.Check{memberListAgreementCheck, leaderLockCheck, versionCheck}, func(check *checks.Check) checks.Finding {
-		skip := remoteview.OutOfReach(check, member, remote.Patroni, c.silenceOf(member))
-		if member.Status.State != stateRunning || c.mayBeDead(member) {
-			skip.Notes = nil // The note says that the member is up.
-		}
-		return skip
-	})
+// judgeOutOfReach returns the findings of the checks that need the member's own response, with that of its membership first.
+func (c clusterState) judgeOutOfReach(member clusterMember) []checks.Finding {
+	silence := c.silenceOf(member)
+	skip := func(check *checks.Check) checks.Finding {
+		return check.Skip(member, member.Node(), "from this machine, %s", silence)
+	}
+
+	membership := skip(memberListAgreementCheck) // Another check reports a member that is listed as down.
+	if !member.isPostgresDown() {
+		membership = remoteview.JudgeListed(c.scope, memberListAgreementCheck, member, remote.Patroni, silence, true)
+	}
+	return []checks.Finding{membership, skip(leaderLockCheck), skip(versionCheck)}
 }
 
 // judgeSilentServer returns the check's finding for a silent server that no member list vouches for.
@@ -138,6 +141,8 @@ func (c clusterState) judgeSilentServer(check *checks.Check, member clusterMembe
 	switch {
 	case member.IsPostgresPort:
 		return c.explainMissingPatroni(check.Unknown(c.provenance, node, "%s", silence), []clusterMember{member})
+	case c.isUnconfirmed(member):
+		return remoteview.JudgeListed(c.scope, check, c.provenance, remote.Patroni, c.silenceOf(member), false)
 	case member.isLost:
 		failure = check.Fail(c.provenance, node, "%s is missing from Patroni's member list", node).
 			Got("%s, and Patroni lists only %s", silence, listNames(c.listReporter().Cluster.sortedMemberNames()))
@@ -152,29 +157,6 @@ func (c clusterState) judgeSilentServer(check *checks.Check, member clusterMembe
 	failure = failure.Want("a member that Patroni lists").
 		WithRemedy(checks.Fixf("Check that this server belongs to the cluster.").Then(showPatroniStatusRemedy(node)).Then(showRole))
 	return headline.Mark(failure, "Patroni does not respond", "Patroni responds again")
-}
-
-// reportSilentLeader returns the failure for a leader that may be dead; see [clusterState.mayBeDead].
-func (c clusterState) reportSilentLeader(leader clusterMember) checks.Finding {
-	node := leader.Node()
-	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"the PostgreSQL leader %s does not respond, and no replica is streaming from it", node).
-		Got("from this machine, %s", c.silenceOf(leader)).
-		WithRemedy(showPatroniStatusRemedy(node).
-			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired. Otherwise read Patroni's log on the replicas.", c.lockTTL())))
-	return headline.Mark(finding, "the PostgreSQL leader does not respond", "the PostgreSQL leader responds again")
-}
-
-// reportUnconfirmedLeader returns only a warning, so that a gate behind a firewall that rejects it still passes a healthy cluster.
-func (c clusterState) reportUnconfirmedLeader(leader clusterMember) checks.Finding {
-	node := leader.Node()
-	finding := leaderCheck.Warn(c.provenance, clusterTarget,
-		"the PostgreSQL leader %s may be down, because it refuses connections to both Patroni and PostgreSQL", node).
-		Got("from this machine, %s", c.silenceOf(leader)).
-		WithRemedy(showPatroniStatusRemedy(node).
-			Then(checks.Fixf("If it is down, repeat the check after %v, when its leader lock has expired.", c.lockTTL())).
-			Then(checks.Fixf("Otherwise let this machine reach its REST API.")))
-	return headline.Mark(finding, "the PostgreSQL leader may be down", "the PostgreSQL leader responds again")
 }
 
 // judgeStandbyLeader returns the finding for the leader of a standby cluster, which is no fault outside Carbonio unless it has
@@ -310,7 +292,7 @@ func skipConvention(check *checks.Check) checks.Finding {
 func (c clusterState) addRemoteLimits(findings []checks.Finding, observations checks.Observations) []checks.Finding {
 	var notes []string
 	for _, member := range c.filterMembers(clusterMember.isOutOfReach) {
-		notes = append(notes, c.skipOutOfReach(member)[0].Notes...)
+		notes = append(notes, c.judgeOutOfReach(member)[0].Notes...)
 	}
 	hasUntypedMember := remote.HasTypedServers(c.scope) && !xslices.All(c.scope.Topology.Nodes, remote.IsTyped)
 
@@ -325,6 +307,8 @@ func (c clusterState) addRemoteLimits(findings []checks.Finding, observations ch
 			*finding = c.addLostDCSCauses(*finding)
 		case lacksMemberList(c.scope):
 			*finding = remoteview.NotChecked(*finding, "other members", "no member list")
+		case finding.Check == leaderCheck:
+			*finding = remoteview.NotChecked(*finding, "disk space", remoteview.OnlyOnNode)
 		case finding.Check == failureToleranceCheck:
 			*finding = remoteview.NotChecked(*finding, c.dcsKind()+" quorum", remoteview.OnlyOnNode)
 		case hasUntypedMember && (finding.Check == memberListAgreementCheck || finding.Check == replicasCheck):

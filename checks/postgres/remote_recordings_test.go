@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/member"
 	"carbonio-check/platform"
 )
@@ -114,6 +116,32 @@ func TestStandbyClusterWithTypedServers(t *testing.T) {
 	findings, _ = judgeRecording(t, "standby-without-source", "")
 	require.Equal(t, []string{"fail postgres.leader postgres"}, problemsOf(findings))
 	require.False(t, hasOutage(findings))
+}
+
+// These runs had one look at a cluster that had just lost a member or its replication. They have Patroni 3.0.2 or 5.0.0.
+func TestOneLookAtAFreshLossPromisesNothing(t *testing.T) {
+	for recording, want := range map[string]string{
+		"leader-off":             "unknown postgres.agreement svc1.example.com",
+		"leader-off-after-a-lag": "unknown postgres.agreement svc2.example.com",
+		"leader-killed-3.0.2":    "unknown postgres.agreement svc1.example.com",
+		"short-member-name":      "unknown postgres.agreement svc2.example.com",
+		"replication-cut":        "unknown postgres.tolerance postgres",
+	} {
+		findings, clusters := judgeRecording(t, recording, "")
+
+		assert.Contains(t, problemsOf(findings), want, recording)
+		assert.NotContains(t, strings.Join(problemsOf(findings), "\n"), "fail", recording)
+		assert.NotContains(t, checkstest.RenderFindings(findings), "the inventory does not", recording)
+		assert.Equal(t, cluster.Unknown, cluster.Survives(clusters[0], 1), recording)
+	}
+}
+
+func TestUnfinishedPromotionNamesTheLockHolder(t *testing.T) {
+	findings, _ := judgeRecording(t, "promoting-5.0.0", "")
+
+	assert.Contains(t, checkstest.RenderFindings(findings), "127.0.0.22 holds the leader lock, but its promotion has not finished")
+	assert.NotContains(t, strings.Join(problemsOf(findings), "\n"), "postgres.unlocked")
+	assert.True(t, hasOutage(findings))
 }
 
 func TestServerThatAnsweredIsNotDown(t *testing.T) {

@@ -1,7 +1,7 @@
 package postgres
 
 // A remote run may reach only some members. This file describes the others by their entries in Patroni's member list,
-// so that the usual judges apply to them. Each member renews its entry every few seconds, or else the entry expires.
+// so that the usual judges apply to them.
 
 import (
 	"slices"
@@ -27,6 +27,7 @@ func (m clusterMember) isSilent() bool {
 }
 
 // completeFromMemberList gives each silent member the status that the cluster lists for it, or marks it as lost.
+// An unconfirmed member stays without a status.
 func (c clusterState) completeFromMemberList() {
 	reporter := c.listReporter()
 	if reporter.Cluster == nil {
@@ -35,7 +36,7 @@ func (c clusterState) completeFromMemberList() {
 
 	for i := range c.Members {
 		member := &c.Members[i]
-		if !member.isSilent() {
+		if !member.isSilent() || c.isUnconfirmed(*member) {
 			continue
 		}
 
@@ -143,29 +144,6 @@ func (c clusterState) listsStreaming() bool {
 	return newerVersion(version, firstPatroniListingStreaming) == version
 }
 
-// mayBeDead reports whether a member is out of reach and takes no part in the replication. Patroni lists a dead member
-// as running until its entry expires.
-func (c clusterState) mayBeDead(member clusterMember) bool {
-	if !member.isOutOfReach() || member.Status.State != stateRunning {
-		return false
-	}
-	if !member.listedAs.isLeader() {
-		return c.replicationState(member) == ""
-	}
-
-	isConnected := func(m clusterMember) bool { return c.replicationState(m) != "" }
-	shouldStream := func(m clusterMember) bool {
-		return m.Node() != member.Node() && m.latestStatus().State == stateRunning && !m.hasJustStarted()
-	}
-	return c.hasMemberWith(shouldStream) && !c.hasMemberWith(isConnected)
-}
-
-// isUnconfirmedLeader reports whether the listed leader refuses connections to PostgreSQL too, and this Patroni is too old to
-// show whether anybody still streams from it. A firewall that rejects this machine looks the same.
-func (c clusterState) isUnconfirmedLeader(member clusterMember) bool {
-	return member.isOutOfReach() && member.listedAs.isLeader() && member.PostgresContact.State == peer.Refused && !c.listsStreaming()
-}
-
 func hasOnlyListedLag(replica, leader clusterMember) bool {
 	return replica.isOutOfReach() || leader.isOutOfReach()
 }
@@ -189,9 +167,10 @@ func (c clusterState) listedLag(replica clusterMember, limits lagLimits) lagRead
 	if replica.isOutOfReach() {
 		lag.wal.Received = max(int64(entry.ReplayLag)-unreceived, 0)
 	}
-	lag.written = max(lag.wal.Received, lag.wal.Replayed) + unreceived
+	lag.written = lag.wal.end() + unreceived
 
 	// The list is seconds old, so a replica that stands still with nothing to replay may have just caught up.
 	lag.standsStill = lag.standsStill && lag.wal.Received > lag.wal.Replayed
+	lag.hasReceivedMore = cluster.Unknown
 	return lag
 }

@@ -4,13 +4,17 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/model/remote"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -31,7 +35,17 @@ func newRemoteCluster() *remoteCluster {
 	return &remoteCluster{refused, {Status: status, Cluster: listing}, refused}
 }
 
+// longAfter is a time after which the entry of a dead member has expired.
+const longAfter = 33 * time.Second
+
+// judge returns the findings of a run in which only pg2 was typed, and whose second look has ended.
 func (r *remoteCluster) judge(t *testing.T) []checks.Finding {
+	findings, _ := judgePostgres(r.observe(t, longAfter, "pg2"))
+	return findings
+}
+
+// observe returns a run whose last look at the responding members came the given time after the first attempt.
+func (r *remoteCluster) observe(t *testing.T, waited time.Duration, typed ...string) (checks.Scope, checks.Observations) {
 	discovery := &platform.Discovery{
 		KnownComponents: []platform.Component{platform.ComponentDatabase},
 		PatroniMembers:  map[string]platform.PatroniMember{},
@@ -45,57 +59,74 @@ func (r *remoteCluster) judge(t *testing.T) []checks.Finding {
 	var observations []checks.Observation
 	for i, data := range r {
 		node := checkstest.Node(fmt.Sprint("pg", i+1), fmt.Sprint("10.0.0.", i+1), platform.ComponentDatabase)
-		node.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnCommandLine}
+		if slices.Contains(typed, node.Name) {
+			node.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnCommandLine}
+		}
 		scope.Topology.Nodes = append(scope.Topology.Nodes, node)
 		discovery.PatroniMembers[node.Name] = platform.PatroniMember{Name: node.Name}
 
 		observation := newObservation(t, remote.VantageName, patroniProbe.Kind, node.Name, data)
 		observation.Target.Address = remote.Patroni.Address(node)
+		if data.Status != nil {
+			observation.At = observation.At.Add(waited)
+		}
 		observations = append(observations, observation)
 	}
 
-	findings, _ := judgePostgres(scope, checks.NewObservations(observations))
-	return findings
+	return scope, checks.NewObservations(observations)
 }
 
-func TestRemoteRunTrustsTheMemberList(t *testing.T) {
-	for _, finding := range newRemoteCluster().judge(t) {
-		require.Contains(t, []checks.Status{checks.Pass, checks.Skip}, finding.Status, finding.Message.String())
-		require.NotContains(t, finding.Message.String(), "Consul")
+func TestMemberListIsHearsayUntilTheTTLHasPassed(t *testing.T) {
+	tests := map[string]struct {
+		waited      time.Duration
+		typed       []string
+		state       string // state is what the list says of pg3, or empty if it has dropped that.
+		want        []string
+		wantAwaited []string
+		wantUp      int
+	}{
+		"a new sign":             {waited: longAfter, state: stateStreaming, wantUp: 3},
+		"a new sign, but typed":  {waited: longAfter, state: stateStreaming, typed: []string{"pg3"}, want: []string{"unknown postgres.agreement pg3"}, wantUp: 3},
+		"dropped":                {waited: longAfter, want: []string{"fail postgres.agreement pg3"}, wantUp: 2},
+		"listed as down":         {waited: longAfter, state: "stopped", want: []string{"fail postgres.replicas pg3"}, wantUp: 2},
+		"no second look":         {state: stateStreaming, want: []string{"unknown postgres.agreement pg3"}, wantAwaited: []string{"pg1", "pg3"}, wantUp: 1},
+		"just within the ttl":    {waited: 30 * time.Second, state: "starting", want: []string{"unknown postgres.agreement pg1"}, wantAwaited: []string{"pg1", "pg3"}, wantUp: 1},
+		"down, and one in doubt": {state: "stopped", want: []string{"fail postgres.replicas pg3"}, wantAwaited: []string{"pg1"}, wantUp: 1},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			servers := newRemoteCluster()
+			listing := servers[1].Cluster
+			if listing.Members[2].State = test.state; test.state == "" {
+				listing.Members = listing.Members[:2]
+			}
+			scope, observations := servers.observe(t, test.waited, append(test.typed, "pg2")...)
+
+			silent, awaited := findSilentMembers(scope, observations)
+			assert.Equal(t, []string{"pg1", "pg3"}, silent)
+			assert.ElementsMatch(t, test.wantAwaited, awaited)
+
+			findings, clusters := judgePostgres(scope, observations)
+			assert.Subset(t, problemsOf(findings), test.want)
+			assert.Equal(t, test.want == nil, problemsOf(findings) == nil, problemsOf(findings))
+			assert.Len(t, xslices.Filter(clusters[0].Statuses, func(s member.Status) bool { return s.Presence == member.Up }), test.wantUp)
+			assert.NotContains(t, checkstest.RenderFindings(findings), "reinit")
+			for _, finding := range findings {
+				assert.NotContains(t, finding.Message.String(), "Consul")
+			}
+		})
 	}
 }
 
-// Patroni lists a dead leader until its lock expires. Its replicas are not to blame, and no data may be copied from it.
-func TestRemoteRunBlamesASilentLeaderWithoutFollowers(t *testing.T) {
+// The listed lag is seconds old, so it shows neither that WAL arrives, nor that it does not.
+func TestListedLagPromisesNothing(t *testing.T) {
 	servers := newRemoteCluster()
-	listed := servers[1].Cluster.Members
-	listed[1].State, listed[2].State = stateRunning, stateRunning
+	servers[1].Cluster.Members[1].Lag, servers[1].Cluster.Members[2].Lag = 500, 500
 
 	findings := servers.judge(t)
-	for _, finding := range findings {
-		switch finding.Check {
-		case leaderCheck:
-			require.Equal(t, checks.Fail, finding.Status)
-		case replicasCheck:
-			require.Contains(t, finding.Needs, leaderCheck.Ref(clusterTarget))
-		}
-	}
-	require.NotContains(t, checkstest.RenderFindings(findings), "reinit")
-}
-
-// Before 3.0.4, Patroni lists a replica as running whether or not its leader is alive.
-func TestRemoteRunDoesNotConfirmARefusingLeaderOfAnOldPatroni(t *testing.T) {
-	for contact, want := range map[peer.ContactState]checks.Status{peer.Refused: checks.Warn, peer.Open: checks.Pass, peer.NoResponse: checks.Pass} {
-		servers := newRemoteCluster()
-		servers[0].PostgresContact.State = contact
-		servers[1].Status.Patroni.Version = "3.0.2"
-		listed := servers[1].Cluster.Members
-		listed[1].State, listed[2].State = stateRunning, stateRunning
-
-		findings := servers.judge(t)
-		leader := findings[slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == leaderCheck })]
-		require.Equal(t, want, leader.Status, contact)
-	}
+	assert.Empty(t, problemsOf(findings))
+	assert.Contains(t, checkstest.RenderFindings(findings), "skip postgres.tolerance")
 }
 
 func TestRemoteRunReplacesNoDataThatItCannotSee(t *testing.T) {

@@ -64,9 +64,11 @@ func (m clusterMember) postgresVersion() (int, checks.Provenance) {
 }
 
 // isPostgresDown reports whether, according to Patroni, PostgreSQL is neither running nor changing its state.
-func (m clusterMember) isPostgresDown() bool {
-	status := m.latestStatus()
-	return m.hasStatus() && status.State != stateRunning && status.State != stateStreaming && !status.isInTransition()
+func (m clusterMember) isPostgresDown() bool { return m.hasStatus() && m.latestStatus().isDown() }
+
+// isPostgresHanging reports whether Patroni calls PostgreSQL running, although that does not answer a new client.
+func (m clusterMember) isPostgresHanging() bool {
+	return m.hasOwnStatus() && m.PostgresContact.State == peer.AcceptsButSilent
 }
 
 // timeSinceDCSContact returns how long the member had been without contact to Consul, Patroni's distributed
@@ -301,7 +303,7 @@ func (c clusterState) isFromOtherCluster(member clusterMember) bool {
 // acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
 func (c clusterState) acceptsWrites() bool {
 	leader, ok := c.soleLeader()
-	return ok && !c.isStandbyCluster() && !leader.IsFull && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
+	return ok && !c.isStandbyCluster() && !leader.IsFull && !leader.isPostgresHanging() && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
 }
 
 // leaderRefusesWrites reports whether a login has shown that the leader is read-only, has no transaction IDs left, or
@@ -431,6 +433,9 @@ func (c clusterState) staleLockHolder(member clusterMember) string {
 	}
 
 	for _, other := range c.Members {
+		if member.findListedMember(other.Target).Role == rolePromoted {
+			continue
+		}
 		isListedHolder := strings.EqualFold(other.patroniName, member.Cluster.lockHolder())
 		if isListedHolder && other.latestStatus().State == stateRunning && c.isLeader(other) == cluster.No {
 			return other.Node()

@@ -26,8 +26,10 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	connection := c.replicationState(node)
 
 	switch {
-	case c.mayBeDead(node), c.isUnconfirmedLeader(node):
+	case c.isUnconfirmed(node):
 		return member.Status{Node: node.Node(), Presence: member.Silent}
+	case node.isPostgresHanging():
+		return member.Status{Node: node.Node(), Presence: member.Silent, Detail: "PostgreSQL hangs"}
 	case c.isLeader(node) == cluster.Yes:
 		status.Role = "leader"
 		if node.latestStatus().Role == roleStandbyLeader {
@@ -58,7 +60,7 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	}
 
 	status.Role = "replica"
-	if entry := c.listReporterFor(leader).findListedMember(node.Target); entry.isSynchronousStandby() {
+	if entry := c.listReporterFor(leader).findListedMember(node.Target); entry.isSynchronousStandby() || entry.Role == rolePromoted {
 		status.Role = strings.ReplaceAll(entry.Role, "_", " ")
 	}
 	if node.lacksStatus() {
@@ -81,12 +83,11 @@ func (c clusterState) statusOf(node clusterMember) member.Status {
 	return status
 }
 
-// lagOf returns the WAL that a replica has yet to replay. Positions in different histories cannot be compared,
-// and the listed position of a dead leader is outdated.
+// lagOf returns the WAL that a replica has yet to replay. Positions in different histories cannot be compared.
 func (c clusterState) lagOf(replica, leader clusterMember) member.Lag {
 	_, isForked := c.memberWithForkedTimeline()
 	timeline := replica.latestStatus().Timeline
-	if !c.isLagKnown(replica, leader) || c.mayBeDead(leader) {
+	if !c.isLagKnown(replica, leader) {
 		return member.Lag{}
 	}
 	if isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
