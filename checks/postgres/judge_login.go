@@ -89,7 +89,12 @@ func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) 
 	if data.Refusal.Code == sqlStateCannotConnectNow && result.Vantage == node && !isPatroniCluster(c.scope) {
 		return connectionsCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
 	}
-	return c.markOutageIfNeeded(c.explainFailedLogin(result, data))
+
+	finding := c.markOutageIfNeeded(c.explainFailedLogin(result, data))
+	if finding.Status == checks.Unknown && c.hasMemberWith(func(m clusterMember) bool { return m.Node() == node && m.isPostgresHanging() }) {
+		return finding.CausedBy(leaderCheck.Ref(clusterTarget), replicasCheck.Ref(node))
+	}
+	return finding
 }
 
 // markOutageIfNeeded marks a failure on a node as an outage if that node is the leader, or the only database node.

@@ -142,6 +142,12 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 			"PostgreSQL on %s has just started and has not reached the timeline of %s yet", node, leader.Node()).
 			Want("timeline %s", leaderTimeline).
 			WithRemedy(showJournalRemedy(node)))
+	case (isOnOldTimeline || connectionState == "") && c.wasJustPromoted(leader):
+		return fault.Rejoining.On(node).Mark(replicasCheck.Warn(replica, node,
+			"PostgreSQL on %s is not following the new leader %s yet", node, leader.Node()).
+			Want("%s on timeline %s", stateStreaming, leaderTimeline).
+			WithRemedy(showJournalRemedy(node)))
+
 	case isOnOldTimeline:
 		return replicasCheck.Fail(replica, node,
 			"PostgreSQL on %s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).

@@ -57,6 +57,9 @@ func (c clusterState) judgeTimeline() checks.Finding {
 			"could not confirm that the newest timeline (%s) is in use because %s", newestText, c.describeLeaderProblem())
 		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
+	if c.isFailoverUnrecorded(leader) {
+		return c.Unknown(timelineCheck, "the PostgreSQL leader is on timeline %s, which the failover history does not list yet", newestText)
+	}
 	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasOwnStatus() && m.HistoryError == nil })
 	if len(history) == 0 && !historyWasRead {
 		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no Patroni member returned the failover history"))
@@ -64,6 +67,21 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	return timelineCheck.Pass(c.provenance, clusterTarget,
 		"the PostgreSQL leader is on the newest timeline (%s) and has not changed in the last 24 hours%s",
 		newestText, c.missingStatusSuffix())
+}
+
+// isFailoverUnrecorded reports whether the leader has just replaced a lost member. It adds that to the history in its next cycle.
+func (c clusterState) isFailoverUnrecorded(leader clusterMember) bool {
+	isOwnTimeline := func(event failoverEvent) bool { return event.newTimeline() == leader.Status.Timeline }
+	return c.hasMemberWith(clusterMember.lacksStatus) && leader.Status.Timeline > 1 && leader.hasOwnStatus() &&
+		leader.HistoryError == nil && !slices.ContainsFunc(c.longestFailoverHistory(), isOwnTimeline)
+}
+
+// wasJustPromoted reports whether the replicas may not have noticed the leader yet. A second look often ends at that moment.
+func (c clusterState) wasJustPromoted(leader clusterMember) bool {
+	date := c.listReporterFor(leader).Date
+	return c.isFailoverUnrecorded(leader) || slices.ContainsFunc(c.longestFailoverHistory(), func(event failoverEvent) bool {
+		return event.newTimeline() == leader.Status.Timeline && date.Sub(event.at).Abs() < replicaStartupGrace
+	})
 }
 
 // warnOfFailovers returns the warning for recent failovers. The history does not name the leader of the first timeline,

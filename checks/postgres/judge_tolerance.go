@@ -111,6 +111,8 @@ func (c clusterState) assessReplicaFreshness(
 		return notReadyForFailover(replication.Message)
 	case replication.Status == checks.Unknown, status.isInTransition():
 		return maybeReadyForFailover(replication.Message)
+	case leader.hasStatus() && c.wasJustPromoted(leader) && c.replicationState(replica) == "":
+		return maybeReadyForFailover(replication.Message)
 	case c.overdueReplayLag(replica, leader) > 0:
 		return maybeReadyForFailover("it must first replay the WAL that it has received")
 	case replica.Cluster == nil && !replica.isOutOfReach():

@@ -279,8 +279,8 @@ var memberListAgreementCheck = &checks.Check{
 		"If a member's REST API requires a client certificate, the Patroni checks of that member are unknown. The " +
 			"API's server certificate is not verified.",
 		limits.SlowMembers,
-		"Patroni lists a dead member until its ttl expires, and then forgets it. Until then, a remote run notices " +
-			"the loss only by the stopped replication, and a lost leader only since Patroni 3.0.4. Afterwards, the loss is reported only if --servers or the inventory names the member.",
+		"Patroni lists a dead member until its ttl expires, so a run that cannot reach a listed member waits that long. " +
+			"Patroni then forgets the member, and a later run reports the loss only if --servers or the inventory names it.",
 		"With --servers, a server that does not respond counts as lost unless Patroni lists its name or address.",
 		"Older Patroni versions do not report a member's own name. A replica behind a tunnel may then be mistaken for " +
 			"another replica that cannot be reached.",
@@ -321,6 +321,7 @@ var leaderCheck = &checks.Check{
 	Limits: []string{
 		"Without its DCS, Patroni lists no members. With --servers, a missing leader is then an outage only if you have named " +
 			"the former leader, and every other server that you have named still streams from it or is stopped.",
+		"A PostgreSQL that hangs under a working Patroni is noticed only if this machine can connect to its port.",
 		"On a node that has lost both Consul and the leader, the result is unknown, because a leader may serve the nodes beyond its reach.",
 		"With --servers, a standby cluster is a warning. That its leader has stopped streaming shows only since Patroni 3.0.4, " +
 			"and its lag behind the primary cluster is not measured.",
@@ -360,7 +361,9 @@ var replicasCheck = &checks.Check{
 		"A replica that is delayed on purpose is recognized by a login to it, or by a tag that excludes it from " +
 			"failover. A lag in bytes above the limit is reported even for such a replica.",
 		"If a remote run cannot reach a replica or its leader, it uses the lag that Patroni lists, which is a few " +
-			"seconds old. That list shows a lost connection since Patroni 3.0.4, and a stalled replay since 4.1.",
+			"seconds old. That list shows a lost connection since Patroni 3.0.4, and a stalled replay since 4.1. It does not " +
+			"show whether WAL arrives, so a replica with a listed lag is not counted as ready to take over.",
+		"While nothing is written, a cut connection shows only after PostgreSQL's wal_sender_timeout, by default a minute.",
 	},
 }
 

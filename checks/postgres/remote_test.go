@@ -119,6 +119,34 @@ func TestMemberListIsHearsayUntilTheTTLHasPassed(t *testing.T) {
 	}
 }
 
+// A second look ends when the dead leader's lock expires. The other replica then needs a cycle to follow the successor.
+func TestReplicaIsNotBlamedDuringAFailover(t *testing.T) {
+	promotedAt := time.Date(2027, 1, 9, 15, 0, 0, 0, time.UTC)
+	history := [][]any{{2.0, 0.0, "no recovery target specified", promotedAt.Format(time.RFC3339), "pg2"}}
+
+	for name, test := range map[string]struct {
+		history [][]any
+		since   time.Duration
+		want    string
+	}{
+		"not in the history yet": {want: "warn postgres.replicas pg3"},
+		"just now":               {history: history, since: 5 * time.Second, want: "warn postgres.replicas pg3"},
+		"a minute ago":           {history: history, since: time.Minute, want: "fail postgres.replicas pg3"},
+	} {
+		servers := newRemoteCluster()
+		successor := &servers[1]
+		successor.Cluster.Members = successor.Cluster.Members[1:]
+		successor.Cluster.Members[0].Role = "leader"
+		successor.Cluster.Members[1].State = stateRunning
+		successor.Status.Role, successor.Status.Timeline = "primary", 3
+		successor.History, successor.Date = test.history, promotedAt.Add(test.since)
+
+		findings := servers.judge(t)
+		assert.Contains(t, problemsOf(findings), test.want, name)
+		assert.NotRegexp(t, "has not changed|can lose", checkstest.RenderFindings(findings), name)
+	}
+}
+
 // The listed lag is seconds old, so it shows neither that WAL arrives, nor that it does not.
 func TestListedLagPromisesNothing(t *testing.T) {
 	servers := newRemoteCluster()
