@@ -74,6 +74,8 @@ type brokerData struct {
 
 	// TopicDefaults holds the broker's configuration for new topics, as the broker formats it.
 	TopicDefaults map[string]string `json:"defaults,omitempty"`
+	// SessionTimeoutMs is how long the cluster goes on listing a dead broker, or 0 if that is unknown.
+	SessionTimeoutMs int32 `json:"session_timeout,omitempty"`
 	// ConfigError is the reason why the configuration or the broker's own ID is unknown.
 	ConfigError *checks.ProbeError `json:"config_unseen,omitempty"`
 
@@ -142,9 +144,11 @@ type metadataQuorum struct {
 	Leader int32         `json:"leader"` // Leader is -1 if the quorum has no leader.
 	Epoch  int32         `json:"epoch"`
 	Voters []quorumVoter `json:"voters"`
+	// Observers holds the brokers that fetch the metadata log without voting. It is empty in observations of 0.9.0 and earlier.
+	Observers []quorumVoter `json:"observers,omitempty"`
 }
 
-// A quorumVoter is a KRaft controller, which keeps a copy of the metadata log.
+// A quorumVoter is a KRaft controller or observer, which keeps a copy of the metadata log.
 // Times are milliseconds on the leader's clock. Unknown values are -1.
 type quorumVoter struct {
 	ID             int32 `json:"id"`
@@ -218,6 +222,20 @@ func (b brokerData) hasRecoveringPartitions() bool {
 		}
 	}
 	return false
+}
+
+// knowsAsBroker reports whether the ID is the broker's own, or that of a live or fenced broker.
+func (b brokerData) knowsAsBroker(id int32) bool {
+	return id == b.ID || b.listsBroker(id) || slices.ContainsFunc(b.FencedBrokers, hasID(id))
+}
+
+// awaitsControllerFetch reports whether a separate controller seems to keep up, but has given no sign since the leader's
+// time sinceMs. Clients rarely reach such a controller, so only a new fetch shows that it has not just stopped.
+func (b brokerData) awaitsControllerFetch(sinceMs int64) bool {
+	return b.Quorum != nil && slices.ContainsFunc(b.Quorum.Voters, func(voter quorumVoter) bool {
+		isFollower := voter.ID != b.Quorum.Leader && b.Quorum.isKeepingUp(voter)
+		return isFollower && !b.knowsAsBroker(voter.ID) && voter.LastFetchMs <= sinceMs+fetchMargin.Milliseconds()
+	})
 }
 
 // hasJustElectedLeader reports whether the quorum's leader is so new that a live voter has not fetched from it yet.

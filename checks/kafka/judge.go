@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -126,6 +127,13 @@ func (c clusterState) unknownWithHiddenTopics(check *checks.Check) checks.Findin
 func (c clusterState) unknownWithStaleMetadata(check *checks.Check) checks.Finding {
 	return check.Unknown(c, clusterTarget, "no Kafka controller is responding, so the brokers' metadata may be out of date").
 		CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
+}
+
+// unknownWithUnconfirmedReplicas returns the finding for a check that cannot pass because brokers may have just stopped.
+func (c clusterState) unknownWithUnconfirmedReplicas(check *checks.Check, holders []brokerState) checks.Finding {
+	finding := check.Unknown(c, clusterTarget,
+		"Kafka lists the replicas on %s as in sync, but that list may be out of date", english.List(cluster.NodeNames(holders)))
+	return cluster.CausedByMembers(finding, brokersCheck, holders)
 }
 
 // asOutageIfCertain returns the failure marked as an outage, unless a broker that seems down may merely be unreachable

@@ -101,7 +101,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	finding = fault.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
 
 	switch {
-	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
+	case !broker.Contact.ReachedHost() && c.isConfirmed(broker) == cluster.Yes:
 		showAddresses := checks.Fixf("Compare the resolved address with the broker's IP addresses.").
 			InspectOn(node, "ip -br address\nsystemctl status %s", programs.Kafka.UnitFile())
 		return finding.

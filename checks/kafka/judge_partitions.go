@@ -29,6 +29,7 @@ func (c clusterState) judgePartitions() checks.Finding {
 	withOfflineDirs := xslices.Filter(c.responding, func(b brokerState) bool { return len(b.OfflineLogDirs) > 0 })
 	moving := xslices.Filter(c.partitions, func(p partitionState) bool { return p.isMoving })
 	maybeMoving := xslices.Filter(c.partitions, func(p partitionState) bool { return p.mayBeMoving })
+	unconfirmed := c.unconfirmedReplicaHolders(c.partitions)
 
 	switch {
 	case len(unhealthy) > 0:
@@ -47,6 +48,8 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return c.unknownWithHiddenTopics(partitionsCheck)
 	case c.hasStaleMetadata():
 		return c.unknownWithStaleMetadata(partitionsCheck)
+	case len(unconfirmed) > 0:
+		return c.unknownWithUnconfirmedReplicas(partitionsCheck, unconfirmed)
 	case len(c.partitions) == 0:
 		return partitionsCheck.Pass(c, clusterTarget, "Kafka has no partitions yet")
 	case len(moving) > 0:
@@ -298,6 +301,9 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	}
 	if c.hasStaleMetadata() {
 		return c.unknownWithStaleMetadata(transactionLogCheck)
+	}
+	if unconfirmed := c.unconfirmedReplicaHolders(logPartitions); len(unconfirmed) > 0 {
+		return c.unknownWithUnconfirmedReplicas(transactionLogCheck, unconfirmed)
 	}
 
 	smallestISR := slices.Min(xslices.Map(logPartitions, func(p partitionState) int { return len(p.liveISR) }))

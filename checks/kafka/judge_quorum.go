@@ -257,6 +257,10 @@ func (c clusterState) judgeVoters() checks.Finding {
 	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)
 	}
+	if overdue := c.overdueControllers(); len(overdue) > 0 {
+		return quorumCheck.Unknown(c, clusterTarget, "Kafka's KRaft leader has had no new fetch from %s", english.List(overdue)).
+			WithRemedy(checkControllersRemedy(overdue))
+	}
 	if slices.ContainsFunc(quorum.Voters, c.mayHaveJustStopped) {
 		return quorumCheck.Pass(c, clusterTarget,
 			"%s is the KRaft leader in epoch %d, and every voter has fetched data in the last %v (%s checked)",
@@ -270,7 +274,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 // mayHaveJustStopped reports whether a voter has missed its fetches, or its broker does not answer.
 func (c clusterState) mayHaveJustStopped(voter quorumVoter) bool {
 	broker := brokersOnNodes(c.Members, []string{c.nodeName(voter.ID)})
-	return c.quorum.hasMissedFetches(voter) || slices.ContainsFunc(broker, brokerState.isDown)
+	return c.quorum.hasMissedFetches(voter) || slices.ContainsFunc(broker, brokerState.isDown) || c.voterLacksSign(voter.ID)
 }
 
 // markCutOffFromController returns the failure of a running broker, marked as a broken connection to the KRaft leader.

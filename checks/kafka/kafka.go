@@ -5,6 +5,7 @@
 // quorum, through the minimal client in wire.go. The results are grouped into one clusterState for each node that ran
 // the probe (state.go), and each state is judged separately. Start reading at judgeKafka in judge.go.
 // local_broker.go adds what a broker's own node knows about its failure, and remote_*.go what differs from outside.
+// silent_members.go decides whether a member that has not answered runs.
 //
 // ISR stands for the in-sync replicas of a partition. Before Carbonio 25.9 ZooKeeper elects the controller. Since
 // then the brokers elect it themselves, with KRaft. In other clusters the voters may be separate controllers, which are
@@ -29,6 +30,7 @@ var Module = &checks.Module{
 	Judge:       judgeKafka,
 	Summarize:   summarize,
 	RemedyScope: checks.RemedyInCluster,
+	SecondLook:  &checks.SecondLook{Program: "Kafka", Probe: brokerProbe, SilentMembers: findSilentMembers},
 }
 
 var allChecks = []*checks.Check{
@@ -66,6 +68,9 @@ const (
 	listenersConfigKey            = "listeners"
 	advertisedListenersConfigKey  = "advertised.listeners"
 	bootstrapControllersConfigKey = "controller.quorum.bootstrap.servers"
+
+	kraftSessionTimeoutConfigKey     = "broker.session.timeout.ms"
+	zooKeeperSessionTimeoutConfigKey = "zookeeper.session.timeout.ms"
 
 	// When set on a broker, this key is the default for all topics.
 	minISRConfigKey                 = "min.insync.replicas"
@@ -112,8 +117,12 @@ var brokersCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{brokerProbe, localBrokerProbe},
 	Limits: []string{
 		limits.SlowMembers,
-		"In a remote run, a broker that has just stopped counts as up until Kafka notices, which takes some seconds. A stopped " +
-			"broker that neither votes nor holds a replica fails only if you name it. Otherwise it is a note.",
+		"If Kafka lists a broker that does not respond, the run waits until Kafka drops it or hears from it again. That takes " +
+			"a few seconds with KRaft, and up to about 25 seconds with ZooKeeper. The command outages does not wait.",
+		"With ZooKeeper, a broker counts as up if it is still listed after its session timeout. If ZooKeeper's leader stops " +
+			"at the same moment, a dead broker can stay listed for longer.",
+		"In a remote run, a broker that Kafka has already dropped, and that neither votes nor holds a replica, fails only if " +
+			"you name it. Otherwise it is a note.",
 		"Before Kafka 4.0, and with ZooKeeper, the cluster does not list its stopped brokers. One that holds a replica may then " +
 			"be known only by its ID, and there is no note about the others.",
 		limits.Sentence("The check reads clusters of up to about %v partitions with three replicas each. For a larger one, "+
@@ -180,6 +189,8 @@ var quorumCheck = &checks.Check{
 	Limits: []string{
 		"If no controller responds to two requests, the quorum counts as lost only if most voters are down. It is unknown if " +
 			"they run but cannot reach each other, or if this machine can reach none of the separate controllers.",
+		"A separate controller counts as up once the leader has had a new fetch from it, which adds over a second to a run. " +
+			"With a --timeout below 5 seconds, one that has only just stopped can be missed.",
 		"Where some brokers vote, a separate controller that the leader has never heard from is taken for a broker.",
 	},
 }

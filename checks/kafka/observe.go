@@ -327,6 +327,8 @@ func (b *brokerData) requestBrokerConfig(client *brokerClient, params brokerPara
 		authorizerConfigKey,
 		kraftvoters.ConfigKey,
 		bootstrapControllersConfigKey,
+		kraftSessionTimeoutConfigKey,
+		zooKeeperSessionTimeoutConfigKey,
 	}
 	if params.isTyped {
 		keys = append(keys, listenersConfigKey, advertisedListenersConfigKey)
@@ -352,6 +354,7 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 		b.HasAuthorizer = take(authorizerConfigKey) != ""
 		b.Listeners = strings.TrimSpace(take(listenersConfigKey) + " " + take(advertisedListenersConfigKey))
 		b.setConfiguredVoters(take(kraftvoters.ConfigKey), take(bootstrapControllersConfigKey))
+		b.setSessionTimeout(take(kraftSessionTimeoutConfigKey), take(zooKeeperSessionTimeoutConfigKey))
 		b.TopicDefaults = config
 	}
 
@@ -369,6 +372,18 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 			key = transactionMinISRConfigKey
 		}
 		b.Topics[i].MinISR, _ = strconv.Atoi(b.TopicDefaults[key]) // A parse error leaves 0, which means unknown.
+	}
+}
+
+// setSessionTimeout stores the setting of the broker's mode. Before Kafka 4.0, a broker reports both.
+func (b *brokerData) setSessionTimeout(kraftSetting, zooKeeperSetting string) {
+	setting := zooKeeperSetting
+	if b.usesKRaft() {
+		setting = kraftSetting
+	}
+
+	if ms, err := strconv.ParseInt(setting, 10, 32); err == nil {
+		b.SessionTimeoutMs = int32(ms)
 	}
 }
 

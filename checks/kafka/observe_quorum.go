@@ -25,13 +25,15 @@ import (
 //
 // Send no other request after this one: the broker forwards it to the active controller, and answers nothing further
 // while there is no controller. The returned function waits until its context ends, which leaves room for an election,
-// and for the new controller to hear from the voters.
+// for the new controller to hear from the voters, and for a new fetch from each separate controller.
 func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.Context)) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{
 		Topic:      kraftMetadataTopic,
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{Partition: 0}},
 	}}
+
+	var firstResponseMs int64
 	send := func() (read func() error) {
 		response := kmsg.NewPtrDescribeQuorumResponse()
 		wait := client.send(request, response)
@@ -40,6 +42,9 @@ func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.C
 			if err == nil {
 				b.Quorum, err = parseQuorumResponse(response)
 				b.setVoterEndpoints(listedVoters(response))
+			}
+			if firstResponseMs == 0 && b.Quorum != nil {
+				firstResponseMs = b.Quorum.nowMs()
 			}
 			return err
 		}
@@ -50,7 +55,7 @@ func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.C
 		defer context.AfterFunc(ctx, func() { client.conn.Close() })()
 
 		err := readFirstResponse()
-		for (kerr.IsRetriable(err) || b.hasJustElectedLeader()) && checks.WaitBeforeRetry(ctx) {
+		for (kerr.IsRetriable(err) || b.hasJustElectedLeader() || b.awaitsControllerFetch(firstResponseMs)) && checks.WaitBeforeRetry(ctx) {
 			// Send the request again.
 			// If the deadline cuts this retry short, the result of the previous attempt is kept.
 			readRetry := send()
@@ -72,21 +77,17 @@ func parseQuorumResponse(response *kmsg.DescribeQuorumResponse) (*metadataQuorum
 
 	for _, topic := range response.Topics {
 		for _, partition := range topic.Partitions {
-			if len(partition.CurrentVoters) > maxMetadataEntries {
+			if len(partition.CurrentVoters)+len(partition.Observers) > maxMetadataEntries {
 				return nil, unusableResponseError(fmt.Sprintf("it lists more than %d voters", maxMetadataEntries))
 			}
 			err = cmp.Or(err, kerr.ErrorForCode(partition.ErrorCode))
 
-			quorum = &metadataQuorum{Leader: partition.LeaderID, Epoch: partition.LeaderEpoch}
-			for _, voter := range partition.CurrentVoters {
-				quorum.Voters = append(quorum.Voters, quorumVoter{
-					ID:             voter.ReplicaID,
-					LogEndOffset:   voter.LogEndOffset,
-					LastFetchMs:    voter.LastFetchTimestamp,
-					LastCaughtUpMs: voter.LastCaughtUpTimestamp,
-				})
+			quorum = &metadataQuorum{
+				Leader:    partition.LeaderID,
+				Epoch:     partition.LeaderEpoch,
+				Voters:    toSortedVoters(partition.CurrentVoters),
+				Observers: toSortedVoters(partition.Observers),
 			}
-			slices.SortStableFunc(quorum.Voters, func(a, b quorumVoter) int { return cmp.Compare(a.ID, b.ID) })
 		}
 	}
 
@@ -97,6 +98,20 @@ func parseQuorumResponse(response *kmsg.DescribeQuorumResponse) (*metadataQuorum
 		return nil, unusableResponseError("the response is empty")
 	}
 	return quorum, nil
+}
+
+func toSortedVoters(replicas []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) []quorumVoter {
+	var voters []quorumVoter
+	for _, replica := range replicas {
+		voters = append(voters, quorumVoter{
+			ID:             replica.ReplicaID,
+			LogEndOffset:   replica.LogEndOffset,
+			LastFetchMs:    replica.LastFetchTimestamp,
+			LastCaughtUpMs: replica.LastCaughtUpTimestamp,
+		})
+	}
+	slices.SortStableFunc(voters, func(a, b quorumVoter) int { return cmp.Compare(a.ID, b.ID) })
+	return voters
 }
 
 // setConfiguredVoters stores the voters that the broker's configuration names. A dynamic quorum is configured only with
@@ -143,7 +158,7 @@ func (b *brokerData) retryQuorum(ctx context.Context, network checks.Network, br
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.7)
 	defer cancel()
 
-	var retried brokerData
+	retried := brokerData{ID: b.ID, LiveBrokers: b.LiveBrokers, FencedBrokers: b.FencedBrokers}
 	var retry sync.WaitGroup
 	retry.Go(func() {
 		// The error is ignored, because b already has that of the first request.
@@ -183,7 +198,7 @@ func (b *brokerData) resolveVoters(ctx context.Context, network checks.Network) 
 func (b *brokerData) forEachUnlistedVoter(visit func(*voterEndpoint)) {
 	var visits sync.WaitGroup
 	for voter := range xslices.Pointers(b.VoterEndpoints) {
-		if voter.ID != b.ID && !b.listsBroker(voter.ID) && !slices.ContainsFunc(b.FencedBrokers, hasID(voter.ID)) {
+		if !b.knowsAsBroker(voter.ID) {
 			visits.Go(func() { visit(voter) })
 		}
 	}

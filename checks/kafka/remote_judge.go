@@ -66,24 +66,20 @@ func (c clusterState) explainMissingAnswer() checks.Finding {
 // judgeSilentBroker returns the findings of the checks that need the broker's own answer.
 func (c clusterState) judgeSilentBroker(broker brokerState) []checks.Finding {
 	node, silence := broker.Node(), silenceOf(broker)
+	isConfirmed := c.isConfirmed(broker)
 
-	var membership checks.Finding
-	switch c.isListedAsAlive(broker) {
-	case cluster.Yes:
-		return xslices.Map([]*checks.Check{brokersCheck, advertisedAddressCheck, spaceCheck}, func(check *checks.Check) checks.Finding {
-			return remoteview.OutOfReach(check, c, remote.Kafka, silence)
-		})
-	case cluster.Unknown:
-		membership = brokersCheck.Unknown(c, node, "%s, and the other brokers' lists may be out of date", silence)
-	case cluster.No:
-		membership = c.reportLostBroker(broker)
+	membership := remoteview.JudgeListed(c.scope, brokersCheck, c, remote.Kafka, silence, isConfirmed == cluster.Yes)
+	if isConfirmed == cluster.No {
+		membership = silence.Mark(c.reportLostBroker(broker))
 	}
 
-	return []checks.Finding{
-		silence.Mark(membership),
-		advertisedAddressCheck.CouldNotCheck(c, node, "%s", silence),
-		spaceCheck.Skip(c, node, "%s, so its free disk space is unknown", silence),
+	advertised := advertisedAddressCheck.CouldNotCheck(c, node, "%s", silence).CausedBy(brokersCheck.Ref(node))
+	space := spaceCheck.Skip(c, node, "%s, so its free disk space is unknown", silence)
+	if membership.Status == checks.Skip {
+		advertised = remoteview.OutOfReach(advertisedAddressCheck, c, remote.Kafka, silence)
+		space = remoteview.OutOfReach(spaceCheck, c, remote.Kafka, silence)
 	}
+	return []checks.Finding{membership, advertised, space}
 }
 
 // reportLostBroker returns the failure for a silent broker that the cluster does not list as alive.
@@ -147,6 +143,8 @@ func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks
 		switch {
 		case finding.Check == quorumCheck:
 			findings[i] = c.completeQuorumFinding(finding)
+		case finding.Check == spaceCheck && finding.Status == checks.Skip:
+			findings[i] = remoteview.NotChecked(finding, c.nameUncheckedDisks(), remoteview.OnlyOnNode)
 		case finding.Check == transactionLogCheck && finding.Status == checks.Fail:
 			findings[i] = finding.CausedBy(partitionsCheck.Ref(clusterTarget))
 		case c.lacksQuorum() && (finding.Status == checks.Unknown || finding.Check == partitionsCheck):
@@ -154,16 +152,39 @@ func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks
 		}
 	}
 
-	for _, broker := range c.unmatched {
-		finding := brokersCheck.Skip(c, broker.Node(), "from this machine, %s; Kafka may list it under another name", silenceOf(broker))
-		finding.Notes = []string{finding.Message.String()}
-		findings = append(findings, finding)
-	}
+	findings = append(findings, xslices.Map(c.unmatched, c.judgeUnmatchedServer)...)
 
 	if cause, isKnown := c.explainUnknownFindings(); isKnown {
 		return remoteview.GroupUnknown(c.scope, cause, findings)
 	}
 	return findings
+}
+
+// nameUncheckedDisks returns the item for the line "not checked" about the brokers that have not reported their free space.
+func (c clusterState) nameUncheckedDisks() string {
+	nodes := cluster.NodeNames(xslices.Filter(c.Members, func(b brokerState) bool { return len(b.LogDirSpace) == 0 }))
+	if len(nodes) == len(c.Members) {
+		return "the brokers' disks"
+	}
+	return english.ByCount(len(nodes), "the disk of ", "the disks of ") + english.List(nodes)
+}
+
+// judgeUnmatchedServer returns the finding for a server that is not counted as a member. It is a note, unless the user has
+// typed the server and it has not answered.
+func (c clusterState) judgeUnmatchedServer(server brokerState) checks.Finding {
+	const format = "from this machine, %s; Kafka may list it under another name"
+	node := server.Node()
+
+	if c.isSilent(server) && remote.IsTyped(c.scope.Node(node)) {
+		return brokersCheck.Unknown(c, node, format, silenceOf(server)).
+			Want("a response from each server in --servers").
+			WithRemedy(checks.Fixf("Check the name and the port, and whether Kafka runs there. If this machine is not meant to " +
+				"reach that server, leave it out of --servers."))
+	}
+
+	finding := brokersCheck.Skip(c, node, format, silenceOf(server))
+	finding.Notes = []string{finding.Message.String()}
+	return finding
 }
 
 func (c clusterState) completeQuorumFinding(finding checks.Finding) checks.Finding {
@@ -186,7 +207,7 @@ func (c clusterState) completeQuorumFinding(finding checks.Finding) checks.Findi
 
 // explainUnknownFindings returns what this machine lacks to read the cluster, and whether there is one such cause.
 func (c clusterState) explainUnknownFindings() (cause checks.Finding, isKnown bool) {
-	unconfirmed := cluster.Poll(c.silentBrokers(), c.isListedAsAlive).Unseen
+	unconfirmed := cluster.Poll(c.silentBrokers(), c.isConfirmed).Unseen
 
 	switch {
 	case c.isControllerLate():

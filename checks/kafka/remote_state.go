@@ -1,50 +1,14 @@
 package kafka
 
-// This file decides who the brokers are, and which of them run, in a remote run; see the package remote.
+// This file decides who the brokers are in a remote run; see the package remote.
 
 import (
 	"slices"
 	"strconv"
 
-	"carbonio-check/checks/cluster"
-	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/x/xslices"
 )
-
-// isSilent reports whether this is a remote run that has no answer from the broker, for which its own path may be to blame.
-func (c clusterState) isSilent(broker brokerState) bool {
-	return remote.IsRun(c.scope) && (broker.Target.Address == "" || broker.isDown() && len(broker.RequiredSecurity) == 0)
-}
-
-func (c clusterState) silentBrokers() []brokerState { return xslices.Filter(c.Members, c.isSilent) }
-
-// isOutOfReach reports whether the broker runs, but is silent to this machine.
-func (c clusterState) isOutOfReach(broker brokerState) bool {
-	return c.isSilent(broker) && c.isListedAsAlive(broker) == cluster.Yes
-}
-
-// isListedAsAlive returns the cluster's own answer about a silent broker. Without a quorum, the brokers repeat their last
-// list. They do not show whether ZooKeeper has one, so that is assumed only if most of them respond.
-func (c clusterState) isListedAsAlive(broker brokerState) cluster.Tristate {
-	isListed := c.isListed(broker)
-
-	switch {
-	case c.isControllerLate() && !isListed:
-		return cluster.No
-	case c.lacksQuorum(), isListed && c.mode == modeZooKeeper && !c.doMostRespond():
-		return cluster.Unknown
-	}
-	return cluster.FromBool(isListed && !c.hasJustStopped(broker))
-}
-
-// hasJustStopped reports whether a voting broker refuses connections, and the leader misses its fetches too. That shows
-// some seconds before the cluster stops listing it.
-func (c clusterState) hasJustStopped(broker brokerState) bool {
-	return broker.Contact.State == peer.Refused && c.quorum != nil && slices.ContainsFunc(c.quorum.Voters, func(voter quorumVoter) bool {
-		return c.nodeName(voter.ID) == broker.Node() && c.quorum.hasMissedFetches(voter)
-	})
-}
 
 // lacksQuorum reports whether the responding brokers have no controller that can change the metadata. Before Kafka 3.7, a
 // leader does not resign when it loses its voters (KAFKA-15489).
@@ -171,6 +135,9 @@ func (c *clusterState) matchMembersToCluster() {
 
 	for _, id := range homeless[:min(len(homeless), remote.MaxServers)] {
 		broker := brokerState{isKnownOnlyByID: true}
+		if len(unmatched) > 0 {
+			broker.At = unmatched[0].At // That may have been the attempt on this broker.
+		}
 		broker.Target.Node = c.nameOfUnprobedBroker(id)
 		c.nodeByID[id] = broker.Node()
 		c.Members = append(c.Members, broker)

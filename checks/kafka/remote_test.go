@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -68,8 +69,10 @@ func TestOneReachableBrokerIsEnough(t *testing.T) {
 	for _, contact := range []string{"silent", "refused", "hung-up"} {
 		for reachable := range 3 {
 			run := asRemoteRun(checkstest.ReadCase(t, Module, "healthy"))
+			run.Observations[reachable].At = run.Observations[reachable].At.Add(2 * time.Second) // This is the second look.
 			for i := range run.Observations {
 				if i != reachable {
+					run.Scope.Topology.Nodes[i].ListedIn = []platform.DiscoverySource{platform.DiscoveredInKafka}
 					run.Observations[i].Data = json.RawMessage(`{"contact": {"state": "` + contact + `"}}`)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -112,6 +113,8 @@ type clusterState struct {
 	mode string
 	// quorum is the reported KRaft quorum with the highest epoch, or nil if no broker reported one.
 	quorum *metadataQuorum
+	// quorumSeenAt is the start of the probe that has reported the quorum.
+	quorumSeenAt time.Time
 	// controllerUnreachable is set if at least one broker got no response from the KRaft controllers.
 	controllerUnreachable bool
 	// voterEndpoints holds the voters' addresses, as far as a broker has named them.
@@ -149,7 +152,7 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 		c.mode = cmp.Or(c.mode, broker.electionMode())
 		c.controllerUnreachable = c.controllerUnreachable || broker.ControllerUnreachable
 		if broker.Quorum != nil && (c.quorum == nil || broker.Quorum.Epoch > c.quorum.Epoch) {
-			c.quorum = broker.Quorum
+			c.quorum, c.quorumSeenAt = broker.Quorum, broker.At
 		}
 	}
 
@@ -291,14 +294,14 @@ func (c clusterState) isInOtherCluster(broker brokerState) bool {
 // isAlive reports whether the broker responds and the other brokers list it as alive.
 //
 // A broker whose host the probing node cannot reach may still work. Such a broker counts as dead only if the KRaft
-// controllers respond and no other broker lists it.
+// controllers respond, and either no other broker lists it or their leader misses its fetches.
 func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
 	// A broker that requires TLS or a login may work for clients that provide them.
 	if len(broker.RequiredSecurity) > 0 {
 		return cluster.Unknown
 	}
 	if c.isSilent(broker) {
-		return c.isListedAsAlive(broker)
+		return c.isConfirmed(broker)
 	}
 
 	others := xslices.Filter(c.responding, func(other brokerState) bool { return other.Node() != broker.Node() })
@@ -310,7 +313,8 @@ func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
 		return slices.ContainsFunc(other.LiveBrokers, isThisBroker)
 	})
 
-	knownDown := broker.isDown() && (broker.Contact.ReachedHost() || c.quorum != nil && !listedByOthers)
+	knownDown := broker.isDown() &&
+		(broker.Contact.ReachedHost() || c.quorum != nil && (!listedByOthers || c.isFetching(broker) == cluster.No))
 	if knownDown || c.isInOtherCluster(broker) {
 		return cluster.No
 	}

@@ -172,7 +172,11 @@ func (c clusterState) controllerNodes() []string { return c.sortedNodeNames(c.vo
 // isVoterWorking reports whether a voter follows the leader.
 func (c clusterState) isVoterWorking(id int32) cluster.Tristate {
 	if voter, isKnown := c.voterProgress(id); isKnown {
-		return cluster.FromBool(c.quorum.Leader >= 0 && c.quorum.isKeepingUp(voter))
+		isFollowing := c.quorum.Leader >= 0 && c.quorum.isKeepingUp(voter)
+		if isFollowing && c.voterLacksSign(id) {
+			return cluster.Unknown
+		}
+		return cluster.FromBool(isFollowing)
 	}
 
 	isLostBroker := slices.Contains(cluster.NodeNames(c.lost), c.nodeName(id))

@@ -48,6 +48,8 @@ func (c clusterState) statusOfVoter(id int32) member.Status {
 	voter, isKnown := c.voterProgress(id)
 
 	switch contact := c.voterEndpoint(id).Contact; {
+	case isKnown && c.voterLacksSign(id):
+		status.Presence = member.Silent
 	case isKnown && id == c.quorum.Leader:
 		status.Presence, status.Role = member.Up, "leader"
 	case isKnown && c.quorum.Leader >= 0 && voter.LogEndOffset >= 0 && c.quorum.sinceFetch(voter) <= maxVoterFetchAge:
