@@ -29,14 +29,10 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if replica.isLost && !c.scope.IsSelected(memberListAgreementCheck.ID) {
 		return c.judgeSilentServer(replicasCheck, replica)
 	}
-	// This check depends on the check postgres.agreement, which reports why a replica returned no status.
 	if replica.lacksStatus() {
-		finding := replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node)
-		if replica.IsPostgresPort {
-			return finding.CausedBy(memberListAgreementCheck.Ref(node))
-		}
-		return finding
+		return replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node).CausedBy(memberListAgreementCheck.Ref(node))
 	}
+
 	if replica.latestStatus().isInTransition() {
 		return warnOfReplicaInTransition(replica)
 	}
