@@ -153,7 +153,7 @@ func (c clusterState) reportMissingLeader() checks.Finding {
 				InspectOn(holder.Node(), "ps -o pid,stat,wchan,cmd -C postgres\n%s", showJournalCommand)).
 			CausedBy(dataDiskRef(holder.Node()))
 		finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
-	case lockIsHeld && holder.isPostgresDown():
+	case lockIsHeld && holder.hasStatus() && holder.latestStatus().State != stateRunning:
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but Patroni reports the state of its PostgreSQL server as %q",
 			holder.Node(), holder.latestStatus().State).

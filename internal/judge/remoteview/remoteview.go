@@ -91,7 +91,7 @@ func JudgeListed(
 	case remote.IsTyped(scope.Node(silence.Node)):
 		finding := check.Unknown(basis, silence.Node, "from this machine, %s, although %s has heard from it since", silence, of.Program).
 			Want("a response from each server in --servers").
-			WithRemedy(checks.Fixf("Check the name and the port, and any firewall on the way. If this machine is not meant to reach " +
+			WithRemedy(checks.Fixf("Check the name, the port and the path from this machine. If this machine is not meant to reach " +
 				"that server, leave it out of --servers."))
 		finding.Marks.Add(mark.ListedAsUp)
 		return finding
