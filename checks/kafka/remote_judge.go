@@ -134,6 +134,7 @@ func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks
 		failureToleranceCheck: findLaggingReplicasRemedy,
 	}
 
+	findings = append(findings, xslices.Map(c.unmatched, c.judgeUnmatchedServer)...)
 	for i, finding := range findings {
 		if remedy := remedyAt[finding.Check]; remedy != nil && finding.Status == checks.Fail {
 			finding.Remedy = finding.Remedy.Or(remedy(c.toolAddress()))
@@ -151,8 +152,6 @@ func (c clusterState) completeRemoteFindings(findings []checks.Finding) []checks
 			findings[i] = finding.CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
 		}
 	}
-
-	findings = append(findings, xslices.Map(c.unmatched, c.judgeUnmatchedServer)...)
 
 	if cause, isKnown := c.explainUnknownFindings(); isKnown {
 		return remoteview.GroupUnknown(c.scope, cause, findings)
@@ -176,10 +175,14 @@ func (c clusterState) judgeUnmatchedServer(server brokerState) checks.Finding {
 	node := server.Node()
 
 	if c.isSilent(server) && remote.IsTyped(c.scope.Node(node)) {
-		return brokersCheck.Unknown(c, node, format, silenceOf(server)).
+		finding := brokersCheck.Unknown(c, node, format, silenceOf(server)).
 			Want("a response from each server in --servers").
 			WithRemedy(checks.Fixf("Check the name and the port, and whether Kafka runs there. If this machine is not meant to " +
 				"reach that server, leave it out of --servers."))
+
+		// The server may be one of the brokers that are down.
+		candidates := xslices.Filter(c.Members, func(b brokerState) bool { return c.lacksSign(b) && !c.wasNamed(b) })
+		return cluster.CausedByMembers(finding, brokersCheck, candidates)
 	}
 
 	finding := brokersCheck.Skip(c, node, format, silenceOf(server))

@@ -136,10 +136,12 @@ func TestSecondLookAtSilentBroker(t *testing.T) {
 		timedCluster
 		wantSeconds int
 	}{
-		"a voter is killed":             {timedCluster{voters: combined, dead: dead, dropsAfter: time.Minute, contact: "refused"}, 3},
-		"a voter hangs":                 {timedCluster{voters: combined, dead: dead, dropsAfter: time.Minute, contact: "hangs"}, 7},
-		"an observer loses power":       {timedCluster{voters: separate, dead: dead, dropsAfter: time.Minute, contact: "dropped"}, 6},
-		"a hidden voter dies meanwhile": {timedCluster{voters: combined, dead: dead, lastFetchAfter: 2 * time.Second, dropsAfter: 9 * time.Second, contact: "dropped"}, 9},
+		"a voter is killed":       {timedCluster{voters: combined, dead: dead, dropsAfter: time.Minute, contact: "refused"}, 3},
+		"a voter hangs":           {timedCluster{voters: combined, dead: dead, dropsAfter: time.Minute, contact: "hangs"}, 7},
+		"an observer loses power": {timedCluster{voters: separate, dead: dead, dropsAfter: time.Minute, contact: "dropped"}, 6},
+		"a hidden voter dies meanwhile": {
+			timedCluster{voters: combined, dead: dead, lastFetchAfter: 2 * time.Second, dropsAfter: 9 * time.Second, contact: "dropped"}, 9,
+		},
 		"ZooKeeper drops a broker":      {timedCluster{dead: dead, dropsAfter: 20 * time.Second, contact: "refused"}, 20},
 		"ZooKeeper has a long timeout":  {timedCluster{dead: dead, dropsAfter: time.Minute, sessionTimeout: "60000", contact: "refused"}, 60},
 		"a voter is hidden":             {timedCluster{voters: combined, contact: "refused"}, 2},
@@ -227,22 +229,32 @@ func TestNothingIsAwaitedWithoutAQuorum(t *testing.T) {
 	}
 }
 
+// If the broker that the server may stand for is down, that is the only entry.
 func TestTypedServerThatMayBeAnAliasIsUnknown(t *testing.T) {
-	run := asRemoteRun(checkstest.ReadCase(t, Module, "healthy"))
-	nodes := run.Scope.Topology.Nodes
-	nodes[2].ListedIn = []platform.DiscoverySource{platform.DiscoveredInKafka}
-	run.Observations[2].Data = []byte(`{"contact": {"state": "refused"}}`)
-	run.Observations[2].At = run.Observations[2].At.Add(-2 * time.Second)
+	for name, want := range map[string]runner.Verdict{
+		"healthy":     runner.VerdictUndetermined,
+		"broker_down": runner.VerdictFailed,
+		"quorum_lost": runner.VerdictFailed,
+	} {
+		run := asRemoteRun(checkstest.ReadCase(t, Module, name))
+		nodes := run.Scope.Topology.Nodes
+		nodes[2].ListedIn = []platform.DiscoverySource{platform.DiscoveredInKafka}
+		run.Observations[2].Data = []byte(`{"contact": {"state": "refused"}}`)
+		run.Observations[2].At = run.Observations[2].At.Add(-2 * time.Second)
 
-	alias, attempt := nodes[0], run.Observations[2]
-	alias.Name = "kafka.example.com"
-	attempt.Target.Name, attempt.Target.Node, attempt.Target.Ask = alias.Name, alias.Name, nil
-	run.Scope.Topology.Nodes = append(nodes, alias)
-	run.Observations = append(run.Observations, attempt)
+		alias, attempt := nodes[0], run.Observations[2]
+		alias.Name = "kafka.example.com"
+		attempt.Target.Name, attempt.Target.Node, attempt.Target.Ask = alias.Name, alias.Name, nil
+		run.Scope.Topology.Nodes = append(nodes, alias)
+		run.Observations = append(run.Observations, attempt)
 
-	judgement := judgeRun(t, run, "kafka")
-	assert.Equal(t, runner.VerdictUndetermined, judgement.Verdict)
-	assert.Contains(t, findingOn(t, judgement, brokersCheck, alias.Name).Message.String(), "under another name")
+		judgement := judgeRun(t, run, "kafka")
+		assert.Equal(t, want, judgement.Verdict, name)
+		assert.Len(t, judgement.Incidents.Open, 1, name)
+		if name == "healthy" {
+			assert.Contains(t, findingOn(t, judgement, brokersCheck, alias.Name).Message.String(), "under another name")
+		}
+	}
 }
 
 func TestUnseenDiskIsNamed(t *testing.T) {
