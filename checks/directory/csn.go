@@ -174,6 +174,14 @@ func (s *serverState) serverIDs() []string {
 	return ids
 }
 
+// writesAs reports whether the server is known to be a master that puts the server ID on its changes.
+func (s *serverState) writesAs(serverID string) bool {
+	if s.Config == nil || !s.isMaster() {
+		return false
+	}
+	return slices.Contains(s.serverIDs(), serverID) || len(s.Config.ServerIDs) == 0 && serverID == unsetServerID
+}
+
 // hasValidServerID reports whether the server is known to have exactly one ID, of 1 or higher.
 func (s *serverState) hasValidServerID() bool {
 	ids := s.serverIDs()
@@ -186,9 +194,11 @@ func (s *serverState) hasReadableCSNs() bool {
 }
 
 // hasNeverSynced reports whether the server has never finished its initial copy of the entries.
-// That is certain only if even the root DN, which may read everything, finds no contextCSN.
+// That is certain only if even the root DN, which may read everything, finds no contextCSN. A stored root entry has one,
+// although observations of 0.10.0 and earlier lack its values.
 func (s *serverState) hasNeverSynced() bool {
-	return s.User == rootDN && s.Suffix == "" && s.hasReadableCSNs() && len(s.Last.CSNs) == 0
+	storesCSNs := s.StoresRootEntry != nil && *s.StoresRootEntry
+	return s.User == rootDN && s.Suffix == "" && s.hasReadableCSNs() && len(s.Last.CSNs) == 0 && !storesCSNs
 }
 
 // isInSyncreplRefresh reports whether the server is in a refresh. In a refresh, a server compares all of its entries

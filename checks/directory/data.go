@@ -91,7 +91,9 @@ type serverState struct {
 	onFirstResponse func(*ldapclient.Session)
 	// socketErr is the reason why the socket of the probing node's own server was not used.
 	socketErr error
-	// isVouchedFor is set by the judge of a remote run if only this machine cannot reach the server.
+	// isLinkedTo is set by the judge of a remote run if this machine cannot connect to the server, but another server has a
+	// link to it. isVouchedFor is also set if that link shows the server to be up.
+	isLinkedTo   bool
 	isVouchedFor bool
 	// neighbors holds the other typed servers on the same host. sharesHost is also set for one that was not typed.
 	neighbors  []ldapServer

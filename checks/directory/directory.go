@@ -20,7 +20,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/localserver"
-	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/cite"
 	"carbonio-check/internal/model/programs"
@@ -46,7 +45,7 @@ var Module = &checks.Module{
 		databaseUsageFailSetting,
 	},
 	Judge:       judgeDirectory,
-	Summarize:   summary.Func(summarize),
+	Summarize:   summarize,
 	RemedyScope: checks.RemedyInCluster,
 }
 
@@ -235,8 +234,9 @@ var reachableCheck = &checks.Check{
 			"unknown.",
 		"In a remote run, certificates and response times fail nothing. --servers can change the port, but " +
 			"does not support LDAPS. It recognizes LDAPS on the named port, and on 636 if 389 refuses connections.",
-		"In a remote run, a server that cannot be reached counts as up if cn=monitor on another shows a replication " +
-			"connection to the same name or address. Such a connection can outlast a power cut until TCP notices it.",
+		"In a remote run, a server that cannot be reached is unknown if cn=monitor on another shows a replication " +
+			"connection to the same name or address, because such a connection can outlast a power cut. It counts as up only " +
+			"if it was not named with --servers, and the other server hears from it during the check.",
 	},
 }
 
@@ -365,7 +365,10 @@ var futureCSNCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     serversProbeList,
-	NeedsNode:  "clocks",
+	Limits: []string{
+		"A remote run only warns, because the clock of the checking machine may be the wrong one. A master's clock shows " +
+			"only in its changes, and only if it is ahead.",
+	},
 }
 
 var lagMetric = &checks.Metric{
@@ -406,6 +409,11 @@ var csnCheck = &checks.Check{
 			"installer's, and another master has some. Otherwise it exports both, and you decide.",
 		"A server that only polls for changes (refreshOnly) fails while a change waits for the next poll.",
 		"Without a login, stopped replication shows only once a change is missing.",
+		"After a crash, a master's contextCSN can lack its own last changes. The check then passes if directory.contents " +
+			"finds the same entries on all masters, fails if an entry differs, and is otherwise unknown.",
+		"Without a login, server IDs cannot be read, so the masters are assumed to have the IDs 1, 2 and so on in the order " +
+			"of their names. If they have others, such a crash fails the check, and stopped replication may be unknown instead.",
+		"A consumer without the overlay syncprov is unknown, unless the login may read the root entry of its database.",
 		"The attribute contextCSN dates only the newest missing change and the last one that arrived, so changes may have been missing for " +
 			"longer than is shown. The dates are by the clock of the master that made the change, and an age is wrong by as " +
 			"much as that clock differs from the checking machine's.",
@@ -555,5 +563,12 @@ var failureToleranceCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{serversProbe, forwarding.Probe},
 	Clusters:   true,
-	Limits:     []string{limits.OwnConnections, limits.Spares},
+	Limits: []string{
+		limits.OwnConnections,
+		limits.Spares,
+		"The check states that LDAP can lose a server only if there are several masters, and each server has an open " +
+			"replication connection in cn=monitor or has received a test entry of --canary. Both usually need a login. " +
+			"Otherwise it passes without that promise.",
+		"A replication connection that a firewall has cut looks open until a change is missing.",
+	},
 }

@@ -130,6 +130,18 @@ func judgeCanaryArrivals(
 	return canaryCheck.Pass(result, node, "the LDAP test entry written on %s reached every server within %s", node, slowest)
 }
 
+// findCanaryReceivers returns the names of the servers on which any test entry has arrived.
+func findCanaryReceivers(observations checks.Observations) []string {
+	var names []string
+	for result := range canaryProbe.Results(observations) {
+		writes, _ := result.Data()
+		for _, write := range writes {
+			names = append(names, cluster.NodeNames(cluster.Poll(write.Arrivals, canaryArrival.hasArrived).Yes)...)
+		}
+	}
+	return names
+}
+
 func (a canaryArrival) hasArrived() cluster.Tristate {
 	if isProbeErrorSet(a.QueryError) {
 		return cluster.Unknown

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -43,6 +44,10 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	allIDsKnown := xslices.All(d.masters(), func(m *serverState) bool {
 		return d.stateWithReadableConfig(m).Config != nil
 	})
+	if remote.IsRun(d.scope) {
+		// A typed server may have no ID, and the master that made the change may not have been typed.
+		allIDsKnown = d.knowsAllServers && d.knowsWriters() && xslices.All(d.masters(), (*serverState).hasValidServerID)
+	}
 	if len(affected) == 0 && allIDsKnown {
 		return futureCSNCheck.Pass(d, directoryTarget,
 			"a change is dated in the future, but it comes from a server ID that is no longer in use")
@@ -67,7 +72,8 @@ func (d directoryState) futureCSNs(servers []*serverState) csnVector {
 }
 
 // reportFutureCSNs returns the failure for changes whose change sequence numbers are dated in the future. The remedy
-// gives each affected master a new server ID, so that the master's next changes replicate again.
+// gives each affected master a new server ID, so that the master's next changes replicate again. A remote run returns a
+// warning instead, because nothing has checked this machine's clock.
 func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverState, now time.Time) checks.Finding {
 	var ids []string
 	var evidence checks.TextLines
@@ -76,6 +82,17 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 		ids = append(ids, id)
 		date := checks.Amount(csnTime(future[serverID]).Format(time.DateTime))
 		evidence = append(evidence, checks.Textf("server ID %s: %s UTC", id, date))
+	}
+	latest := checks.Amount(now.UTC().Format(time.DateTime))
+
+	if remote.IsRun(d.scope) {
+		return futureCSNCheck.Warn(d, directoryTarget,
+			"the latest LDAP change from server ID %s is dated in the future, so either that master's clock or this machine's clock is wrong",
+			english.List(ids)).
+			Got("%s", evidence).
+			Want("no later than %s UTC", latest).
+			WithRemedy(checks.Fixf("Compare the clocks of this machine and of every master. If a master's clock was ahead, " +
+				"later changes may have been lost, so export every server with slapcat, and compare the exports."))
 	}
 
 	// A change can appear to be in the future because the probing node's clock is wrong, or because a master's is.
@@ -96,7 +113,7 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 			"updates until then",
 		english.List(ids)).
 		Got("%s", evidence).
-		Want("no later than %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).
+		Want("no later than %s UTC", latest).
 		WithRemedy(remedy).
 		CausedBy(causes...)
 }

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/remoteview"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -37,9 +38,9 @@ func judgeContents(scope checks.Scope, result contentsResult, states []directory
 	case comparison.HasUnknownRoles:
 		return contentsCheck.CouldNotCheck(result, directoryTarget, "only cn=config shows which servers are masters")
 	case result.Target.Ask.IsRemote && len(comparison.Masters) < 2:
-		return contentsCheck.Skip(result, directoryTarget, "the comparison needs two masters of one directory")
+		return skipContents(result, "needs two masters", "the comparison needs two masters of one directory")
 	case isCutShort:
-		return contentsCheck.Skip(result, directoryTarget, notCompared+"reading %s stopped after %s: %s",
+		return skipContents(result, "not read to the end", notCompared+"reading %s stopped after %s: %s",
 			cutShort.Name, formatEntryCount(cutShort.Scanned), cutShort.ReadError)
 	case comparison.Recreated > 0:
 		return contentsCheck.Warn(result, directoryTarget,
@@ -49,17 +50,34 @@ func judgeContents(scope checks.Scope, result contentsResult, states []directory
 			WithRemedy(exportEntriesRemedy(newServerStates(result.Target.Ask.Servers)).
 				Then(checks.Fixf("Compare the exports. If the entries differ only in entryUUID, no data was lost.")))
 	case comparison.Unsettled || comparison.NotReread > 0:
-		return contentsCheck.Skip(result, directoryTarget, notCompared+"some changes have not reached every master yet")
+		return skipContents(result, "changes are pending", notCompared+"some changes have not reached every master yet")
 	case comparison.Compared == 0 && comparison.Recent == 0:
 		return contentsCheck.Unknown(result, directoryTarget, "this login cannot read any LDAP entry")
 	case comparison.Compared == 0:
-		return contentsCheck.Skip(result, directoryTarget, notCompared+"all of them were changed in the last %s",
+		return skipContents(result, describeRecency(minAge), notCompared+"all of them were changed in the last %s",
 			amount.Period(minAge))
 	}
 
 	pass := contentsCheck.Pass(result, directoryTarget, "%s masters have the same version of %s",
 		checks.Amount(english.All(len(comparison.Masters))), formatEntryCount(comparison.Compared))
+	if comparison.Recent > 0 && result.Target.Ask.IsRemote {
+		pass = remoteview.NotChecked(pass, "some LDAP entries", describeRecency(minAge))
+	}
 	return withRecentEntries(pass, comparison, minAge)
+}
+
+// skipContents returns the finding for a comparison that was left out. A remote run names it in the line "not checked",
+// with the short reason.
+func skipContents(result contentsResult, shortReason, format string, args ...any) checks.Finding {
+	skip := contentsCheck.Skip(result, directoryTarget, format, args...)
+	if !result.Target.Ask.IsRemote {
+		return skip
+	}
+	return remoteview.NotChecked(skip, "comparison of LDAP entries", shortReason)
+}
+
+func describeRecency(minAge time.Duration) string {
+	return fmt.Sprintf("changed in the last %s", amount.Period(minAge))
 }
 
 // judgeFailedLogins returns the finding for a comparison that did not begin. Only directory.reachable decides whether
@@ -81,7 +99,7 @@ func judgeFailedLogins(result contentsResult, comparison contentsComparison, sta
 	})
 	if !found {
 		master, _ = comparison.findMaster(masterContents.hasLoginError)
-		return contentsCheck.Skip(result, directoryTarget,
+		return skipContents(result, "the login was too slow",
 			notCompared+"the time for the login on %s ran out; that server responds, so a node may be busy", master.Name)
 	}
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -33,7 +34,10 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 	}
 
 	csns := d.latestCSNs(server)
-	gaps := d.findGaps(server, target)
+	gaps := d.findMissingChanges(server)
+	if d.findDivergedServer(server) != nil {
+		return d.judgeLaggingServer(server, gaps)
+	}
 	if lagGaps := xslices.Filter(gaps, func(gap csnGap) bool { return !gap.existsOnlyOnWriter() }); len(lagGaps) > 0 {
 		if !d.willCatchUpOnReconnect(server, lagGaps) {
 			return d.judgeLaggingServer(server, lagGaps)
@@ -41,7 +45,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		finding := csnCheck.Warn(d, node,
 			"%s is missing changes from a restarted LDAP server but will receive them when it reconnects", node)
 		return withCSNs(finding, csns, target).
-			WithMeasurement(lagMetric, d.maxDistance(csns).Seconds()).
+			WithMeasurement(lagMetric, d.maxDistance(gaps).Seconds()).
 			WithRemedy(waitForReconnectRemedy)
 	}
 
@@ -52,6 +56,10 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name)
 		return withCSNs(finding, csns, target).
 			WithRemedy(d.canaryRemedy())
+	}
+
+	if ownGaps := d.findGaps(server, target); len(ownGaps) > 0 {
+		return d.judgeOwnGap(server, ownGaps[0])
 	}
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
@@ -125,16 +133,17 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	}
 
 	csns := d.latestCSNs(server)
-	distance := d.maxDistance(csns)
+	distance := d.maxDistance(gaps)
 	isStuck := slices.ContainsFunc(gaps, csnGap.isStuck)
-	diverged := d.findDivergedServer(csns, gaps)
+	diverged := d.findDivergedServer(server)
 
 	var finding checks.Finding
 	switch {
-	case isStuck && diverged != nil:
+	case diverged != nil:
 		finding = csnCheck.Fail(d, node,
 			"the LDAP servers %s and %s have diverged, and each was still missing changes from the other after %s",
 			node, diverged.Name, roundToTenthOfSecond(waited))
+		finding = markDiverged(finding)
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
 			"LDAP on %s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
@@ -157,7 +166,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	if master != nil {
 		finding = d.markBrokenConnection(finding, server, master)
 	}
-	if isStuck && diverged != nil {
+	if diverged != nil {
 		return finding.WithRemedy(d.divergenceRemedy(server, diverged))
 	}
 	if known := d.stateWithReadableConfig(server); master != nil && d.isListeningTo(known, master.Name) {
@@ -236,29 +245,37 @@ func (d directoryState) addGapDetails(finding checks.Finding, server *serverStat
 
 // maxDistance returns the longest time between the last change of a master that a server has, and the newest one on any
 // other server. That is no lag, because it stays the same for as long as nothing is written.
-func (d directoryState) maxDistance(csns csnVector) time.Duration {
+func (d directoryState) maxDistance(gaps []csnGap) time.Duration {
 	distance := time.Duration(0)
-	for _, other := range xslices.Filter(d.Members, (*serverState).hasReadableCSNs) {
-		for serverID, otherCSN := range d.latestCSNs(other) {
-			if csn := csns[serverID]; csn != "" && otherCSN > csn {
-				distance = max(distance, csnTime(otherCSN).Sub(csnTime(csn)))
-			}
+	for _, gap := range xslices.Filter(gaps, func(gap csnGap) bool { return gap.lastCSN != "" }) {
+		for _, source := range gap.sources {
+			distance = max(distance, csnTime(d.latestCSNs(source)[gap.serverID]).Sub(csnTime(gap.lastCSN)))
 		}
 	}
 	return distance
 }
 
-// findDivergedServer returns a server that has diverged from the lagging server, or nil if there is none.
-// Two servers have diverged if each has changes that the other lacks. csns and gaps describe the lagging server.
-func (d directoryState) findDivergedServer(csns csnVector, gaps []csnGap) *serverState {
-	for _, gap := range gaps {
-		for _, source := range gap.sources {
-			if len(d.findGaps(source, csns)) > 0 {
-				return source
-			}
+// findDivergedServer returns a server that has diverged from the given one, or nil if there is none. Two servers have
+// diverged if each has changes that the other lacked at both reads, whatever the state of their links. The masters of a new
+// pair have not, if each lacks only the changes of the other's setup.
+func (d directoryState) findDivergedServer(server *serverState) *serverState {
+	stuckGaps := func(consumer, source *serverState) []csnGap {
+		return xslices.Filter(d.findMissingChanges(consumer), func(gap csnGap) bool {
+			return gap.isStuck() && slices.Contains(gap.sources, source)
+		})
+	}
+
+	for _, other := range xslices.Filter(d.Members, (*serverState).hasReadableCSNs) {
+		here, there := stuckGaps(server, other), stuckGaps(other, server)
+		if len(here) > 0 && len(there) > 0 && !xslices.All(slices.Concat(here, there), csnGap.existsOnlyOnWriter) {
+			return other
 		}
 	}
 	return nil
+}
+
+func markDiverged(finding checks.Finding) checks.Finding {
+	return headline.Mark(finding, "LDAP masters have diverged", "LDAP masters agree again")
 }
 
 // withCSNs returns the finding with the CSNs that a server has, and those that it should have.

@@ -2,7 +2,6 @@ package directory
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"carbonio-check/checks"
@@ -14,7 +13,7 @@ import (
 
 // judgeEntryCounts checks that all LDAP servers hold the same number of entries. It also checks that no server has glue
 // entries, which OpenLDAP creates in place of missing parent entries. The counts are comparable only if the servers
-// have the same change sequence numbers, and received no change during the count.
+// have all of each other's changes, and received no change during the count.
 func (d directoryState) judgeEntryCounts() checks.Finding {
 	if slices.ContainsFunc(d.Members, (*serverState).mayBePartialCopy) {
 		return d.skipCountOfPartialCopies()
@@ -30,7 +29,10 @@ func (d directoryState) judgeEntryCounts() checks.Finding {
 	}
 
 	areComparable := xslices.All(counted, func(server *serverState) bool {
-		return !server.Last.Busy && maps.Equal(d.latestCSNs(server), d.latestCSNs(counted[0]))
+		isOwn := func(gap csnGap) bool { return d.isOwnGap(server, gap) }
+		return !server.Last.Busy && xslices.All(counted, func(other *serverState) bool {
+			return xslices.All(d.findGaps(server, d.latestCSNs(other)), isOwn)
+		})
 	})
 	if !areComparable {
 		return entryCountCheck.Skip(d, directoryTarget,

@@ -161,8 +161,8 @@ func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, p
 // server that it should replicate from (the provider). slapd refuses to start replicating (LDAP result 53) if the
 // consumer has a replication state and the provider has none. One write on the provider resolves that.
 func (d directoryState) hasOwnChangesButNoneFrom(consumer, provider *serverState) bool {
-	gaps := d.findGaps(consumer, d.newestCSNsAtFirstRead())
-	return len(consumer.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(gap csnGap) bool {
+	gaps := d.findMissingChanges(consumer)
+	return len(consumer.Last.CSNs) > 0 && d.findDivergedServer(consumer) == nil && slices.ContainsFunc(gaps, func(gap csnGap) bool {
 		return gap.existsOnlyOnWriter() && gap.sources[0] == provider
 	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/remote"
@@ -53,6 +54,10 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 	}
 
 	newCluster := func(service string, members []*serverState, able cluster.PollResult[*serverState]) checks.Cluster {
+		// On a node, an unseen member would make the platform's own tolerance unknown on every mailstore.
+		if remote.IsRun(d.scope) {
+			able = d.withoutUnprovenSpares(able)
+		}
 		return checks.Cluster{
 			Check:    failureToleranceCheck,
 			Vantage:  d.Vantage,
@@ -76,6 +81,19 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
 	}
 	return clusters
+}
+
+// withoutUnprovenSpares returns the poll with the servers that may not replicate as unseen. One server stays, because the
+// directory evidently works.
+func (d directoryState) withoutUnprovenSpares(able cluster.PollResult[*serverState]) cluster.PollResult[*serverState] {
+	unproven := d.withoutSignOfReplication(able.Yes)
+	if len(unproven) > 0 && len(unproven) == len(able.Yes) {
+		unproven = unproven[1:]
+	}
+
+	able.Yes = xslices.Filter(able.Yes, func(server *serverState) bool { return !slices.Contains(unproven, server) })
+	able.Unseen = slices.Concat(able.Unseen, unproven)
+	return able
 }
 
 // describeAvailability returns a text that says how many LDAP servers respond, and why each unusable server cannot take
@@ -114,6 +132,7 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	hasSpareReader := readers.AtLeast(2)
 	hasEnoughWriters := writers.AtLeast(min(2, masterCount))
 	refusal := d.findWriteRefusal(writers)
+	unproven := d.withoutSignOfReplication(readers.Yes)
 	withFullLog := xslices.Filter(writers.Yes, d.hasFullAccessLog)
 
 	switch {
@@ -137,6 +156,8 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 			"%s can use only one LDAP server, although other nodes can use more", d.Vantage)
 	case hasSpareReader == cluster.No && remote.IsRun(d.scope):
 		return failureToleranceCheck.Fail(d, directoryTarget, "only one of the %d LDAP servers is usable", len(d.Members))
+	case hasSpareReader == cluster.Yes && !d.knowsWriters() && len(unproven) > 0:
+		return d.passWithoutProof(readers, unproven)
 	case hasSpareReader == cluster.Yes && !d.knowsWriters():
 		return failureToleranceCheck.Pass(d, directoryTarget,
 			"LDAP can lose %d of its %d servers and still be read", len(readers.Yes)-1, len(d.Members))
@@ -154,11 +175,15 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 			"redundancy is unknown because LDAP on %s could not be checked", formatNodes(readers.Unseen))
 	}
 
-	spare := len(readers.Yes) - 1
 	if masterCount == 1 {
-		return failureToleranceCheck.Pass(d, directoryTarget,
-			"LDAP can lose %d of its %d servers, but becomes read-only if the only master fails", spare, len(d.Members))
+		return summary.With(failureToleranceCheck.Pass(d, directoryTarget,
+			"%d of %d LDAP servers respond, but LDAP becomes read-only if its only master fails", len(readers.Yes), len(d.Members)), noPromise{})
 	}
+	if len(unproven) > 0 {
+		return d.passWithoutProof(readers, unproven)
+	}
+
+	spare := len(readers.Yes) - 1
 	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.stateWithReadableConfig(m).Config == nil }) {
 		return failureToleranceCheck.Pass(d, directoryTarget,
 			"LDAP can lose %d of its %d servers, but a login is needed to check whether each master accepts "+
@@ -168,6 +193,28 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	return failureToleranceCheck.Pass(d, directoryTarget,
 		"LDAP can lose %d of its %d servers and stays writable as long as one of the %d masters is up",
 		spare, len(d.Members), len(writers.Yes))
+}
+
+// noPromise marks a pass of directory.tolerance that does not claim that LDAP can lose a server.
+type noPromise struct{}
+
+// passWithoutProof returns the finding for servers that show no fault, but of which some may not replicate.
+func (d directoryState) passWithoutProof(readers cluster.PollResult[*serverState], unproven []*serverState) checks.Finding {
+	pass := failureToleranceCheck.Pass(d, directoryTarget,
+		"%d of %d LDAP servers respond, but this run has not seen that new changes reach %s",
+		len(readers.Yes), len(d.Members), formatNodes(unproven))
+	return summary.With(pass, noPromise{})
+}
+
+// withoutSignOfReplication returns those of the servers that should receive changes, but on which no node has seen an open
+// link or a test entry. Equal CSNs are no such sign, because idle clones have them too.
+func (d directoryState) withoutSignOfReplication(servers []*serverState) []*serverState {
+	return xslices.Filter(servers, func(server *serverState) bool {
+		hasOpenLink := slices.ContainsFunc(d.serversFromAllVantages, func(state *serverState) bool {
+			return state.Name == server.Name && slices.ContainsFunc(state.Last.Links, replicationLink.isInPersistPhase)
+		})
+		return !hasOpenLink && !slices.Contains(d.canaryReceivers, server.Name) && !d.isOnlyMaster(server)
+	})
 }
 
 // countUsableFromAnyNode returns the number of servers that any probing node could use for reads.

@@ -270,8 +270,12 @@ func (p *sessionPool) rereadUntilConverged(ctx context.Context) {
 	ctx, cancel = context.WithTimeout(ctx, maxStalledConvergenceWait)
 	defer cancel()
 
+	// A second reading can show that a silent server is up; see [directorySnapshot.vouchesFor].
+	needsSecondReading := p.isRemote && slices.ContainsFunc(p.Members, p.hasLinkToSilent)
+	isDone := func() bool { return p.hasConverged() && (p.Rounds > 1 || !needsSecondReading) }
+
 	start := time.Now()
-	for p.Rounds = 1; !p.hasConverged() && xtime.Sleep(ctx, rereadInterval); p.Rounds++ {
+	for p.Rounds = 1; !isDone() && xtime.Sleep(ctx, rereadInterval); p.Rounds++ {
 		if time.Since(start) > maxConvergenceWait && !p.hasStalledServer() {
 			return
 		}

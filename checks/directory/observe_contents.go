@@ -314,12 +314,22 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 
 	snapshot := directorySnapshot{Members: c.masters}
 	hasCaughtUp := func(master *serverState) bool {
+		// A master fetches its own changes only in a refresh; see judge_own_csn.go.
+		isRefreshing := slices.ContainsFunc(master.Last.Links, func(link replicationLink) bool {
+			return link.Connected && !link.isInPersistPhase()
+		})
+		isOwn := func(gap csnGap) bool { return master.writesAs(gap.serverID) && !isRefreshing }
 		return master.hasReadableCSNs() && len(master.Last.CSNs) > 0 &&
-			len(snapshot.findGaps(master, snapshot.newestCSNsAtFirstRead())) == 0
+			xslices.All(snapshot.findGaps(master, snapshot.newestCSNsAtFirstRead()), isOwn)
 	}
 	addReading := func(i int, session *ldapclient.Session) error {
+		if c.masters[i].First == nil {
+			c.masters[i].readConfig()
+		}
+
 		reading := &replicationReading{}
 		reading.CSNs, reading.CSNError = readCSNs(session, c.masters[i].Suffix)
+		reading.readMonitor(session, c.masters[i].Suffix)
 		c.masters[i].First = cmp.Or(c.masters[i].First, reading)
 		c.masters[i].Last = reading
 		return session.ConnectionErr

@@ -54,11 +54,25 @@ func (s *serverState) readReplicationState() {
 // readCSNs returns the values of contextCSN. Carbonio's suffix is empty, so they are in the root DSE.
 // The attribute is operational, so the server returns it only if it is requested by name.
 func readCSNs(s *ldapclient.Session, suffix string) ([]string, checks.ProbeError) {
-	entries, probeErr := s.Read(ldapclient.EntryAt(suffix, "contextCSN"))
-	if len(entries) == 0 {
-		return nil, probeErr
+	read := func(query ldapclient.Query) ([]string, checks.ProbeError) {
+		entries, probeErr := s.Read(query)
+		if len(entries) == 0 {
+			return nil, probeErr
+		}
+		return truncateValueList(entries[len(entries)-1].GetAttributeValues("contextCSN")), probeErr
 	}
-	return truncateValueList(entries[len(entries)-1].GetAttributeValues("contextCSN")), probeErr
+
+	csns, probeErr := read(ldapclient.EntryAt(suffix, "contextCSN"))
+	if len(csns) > 0 || suffix != "" || isProbeErrorSet(probeErr) {
+		return csns, probeErr
+	}
+
+	// Only the overlay syncprov puts the attribute into the root DSE. A consumer without it has the values in the root entry
+	// of its database, which most logins may not read.
+	storedRoot := ldapclient.Subtree("", "(entryDN=)", "contextCSN")
+	storedRoot.IncludesGlue = true
+	csns, _ = read(storedRoot)
+	return csns, probeErr
 }
 
 // readMonitor reads the replication links, the entry count and the database sizes from cn=monitor. The search starts

@@ -68,6 +68,7 @@ func TestStaysBehind(t *testing.T) {
 		ahead := env.healthyServer(t, 0, nil)
 		behind := env.healthyServer(t, 1, nil)
 		ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
+		ahead.ids, behind.ids = behind.ids, ahead.ids
 		env.serve(0, ahead)
 		env.serve(1, behind)
 

@@ -26,6 +26,21 @@ var loginTopics = map[*checks.Check]string{
 	replicationLinksCheck: "LDAP links",
 }
 
+// nodeTopics names, for the line "not checked", what a check's verdict rests on, but only the node can show.
+var nodeTopics = map[*checks.Check]string{
+	futureCSNCheck:        "clocks",
+	databaseSpaceCheck:    "disks",
+	failureToleranceCheck: "disks",
+}
+
+// withNodeTopic returns the finding with its item of nodeTopics, unless it already has an item for the line "not checked".
+func withNodeTopic(finding checks.Finding) checks.Finding {
+	if topic, exists := nodeTopics[finding.Check]; exists && finding.Marks.Reminder() == nil {
+		return remoteview.NotChecked(finding, topic, remoteview.OnlyOnNode)
+	}
+	return finding
+}
+
 // A remoteRun is the state of the servers as this machine has seen it.
 type remoteRun struct {
 	directorySnapshot
@@ -34,6 +49,8 @@ type remoteRun struct {
 	params serversParams
 	// hasSeparations is set if the servers hold more than one directory.
 	hasSeparations bool
+	// diverged names the servers that lack changes of a server which lacks theirs.
+	diverged []string
 }
 
 // remoteState returns what the main probe has seen. That probe does not run if only directory.contents or
@@ -43,6 +60,9 @@ func remoteState(scope checks.Scope, observations checks.Observations, states []
 	if len(states) > 0 {
 		run.directorySnapshot, run.basis, run.params = states[0].directorySnapshot, states[0], states[0].Target.Ask
 		run.hasSeparations = len(states[0].separations) > 0
+		run.diverged = cluster.NodeNames(xslices.Filter(run.responding(), func(server *serverState) bool {
+			return states[0].findDivergedServer(server) != nil
+		}))
 		return run
 	}
 
@@ -90,7 +110,7 @@ func (r remoteRun) adaptToRemoteRun(findings []checks.Finding, clusters []checks
 	if slices.ContainsFunc(findings, r.isVerdict) {
 		findings = xslices.Map(findings, r.skipIfOutOfView)
 	}
-	findings = r.blameSilentServers(findings)
+	findings = xslices.Map(r.blameSilentServers(findings), withNodeTopic)
 
 	if cause, found := r.findObstacle(xslices.Filter(findings, r.isOpenQuestion)); found {
 		return remoteview.GroupUnknown(r.scope, cause, findings), clusters
@@ -245,6 +265,11 @@ func (r remoteRun) groupStoppedReplication(findings []checks.Finding, check *che
 		Got("%s", evidence).
 		WithRemedy(remedy).
 		AsGroup()
+	group.Marks.SetHeadline(members[0].Marks.Headline())
+	if len(r.diverged) > 0 && len(cluster.Difference(r.diverged, nodes)) == 0 {
+		group.Message = checks.Textf("%s, and the masters have diverged", group.Message)
+		group = markDiverged(group)
+	}
 
 	for i, finding := range findings {
 		if isMember(finding) {
@@ -264,6 +289,7 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 		return csnCheck.Unknown(r.basis, remoteview.GroupTarget, format, args...)
 	}
 	withLDAPS, failed, unreadable, vouchedFor := r.withOnlyLDAPS(), r.failedLogins(), r.unreadable(), r.vouchedFor()
+	unconfirmed := xslices.Filter(r.Members, func(server *serverState) bool { return server.isLinkedTo && !server.isVouchedFor })
 	comparesServers := slices.ContainsFunc(open, func(f checks.Finding) bool { return f.Check != writableCheck && f.Check != databaseSpaceCheck })
 	withLogin := xslices.Filter(open, func(f checks.Finding) bool { return f.Check == canaryCheck || loginTopics[f.Check] != "" })
 
@@ -271,6 +297,11 @@ func (r remoteRun) findObstacle(open []checks.Finding) (checks.Finding, bool) {
 	case len(withLDAPS) > 0:
 		return unknown("the state of LDAP on %s is unknown, because it %s", withLDAPS[0].Name, withLDAPS[0].describeLDAPS()).
 			WithRemedy(avoidLDAPSRemedy(withLDAPS[0])), true
+
+	case len(unconfirmed) > 0:
+		return unknown("the state of LDAP on %s is unknown, because this machine cannot reach it", formatNodes(unconfirmed)).
+			Got("%s; another server is still connected to it, but a connection can outlast a power cut", unconfirmed[0].silence()).
+			WithRemedy(silenceRemedy(unconfirmed[0])), true
 
 	case len(failed) > 0:
 		return unknown("the LDAP login could not be used on %s", formatNodes(failed)).

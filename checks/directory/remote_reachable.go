@@ -29,10 +29,12 @@ func (s directorySnapshot) interpretForRemoteRun() {
 			server.HasLDAPSOnly = true
 		}
 
-		if server.isVouchedFor = s.vouchesFor(server); server.isVouchedFor {
+		// In both cases the server is not known to be down.
+		server.isLinkedTo, server.isVouchedFor = s.hasLinkToSilent(server), s.vouchesFor(server)
+		if server.isLinkedTo {
 			server.LDAP.ProbeError = newProbeError("this machine cannot reach the server")
 		} else if server.speaksOnlyLDAPS() {
-			server.LDAP.ProbeError = server.connectionError() // It is not down, but unknown.
+			server.LDAP.ProbeError = server.connectionError()
 		}
 
 		// An access rule hides an attribute without an error.
@@ -54,17 +56,39 @@ func (s *serverState) couldNotConnect() bool {
 	return s.isResponding() == cluster.No && (!contact.ReachedHost() || contact.State == peer.Refused)
 }
 
-// vouchesFor reports whether another server has a replication connection to a server to which this machine could not
-// connect. That proves nothing about a server that has accepted the connection, because a hung slapd keeps its old ones.
+// hasLinkToSilent reports whether another server has a link to a server to which this machine could not connect. A server
+// that has accepted the connection does not count, because a hung slapd keeps its old ones.
+func (s directorySnapshot) hasLinkToSilent(server *serverState) bool {
+	return server.couldNotConnect() && slices.ContainsFunc(s.Members, func(other *serverState) bool {
+		_, isLinked := s.findOpenLink(other.Last, server)
+		return isLinked
+	})
+}
+
+// vouchesFor reports whether another server has heard from a silent server since this machine tried to connect to it.
+// An open link is not enough, because a connection to a host without power stays for hours. A typed server must respond
+// itself, because the user has asked about it.
 func (s directorySnapshot) vouchesFor(server *serverState) bool {
-	if !server.couldNotConnect() {
-		return false
+	return !server.isTyped() && server.couldNotConnect() && slices.ContainsFunc(s.Members, func(other *serverState) bool {
+		first, wasLinked := s.findOpenLink(other.First, server)
+		last, isLinked := s.findOpenLink(other.Last, server)
+		return wasLinked && isLinked && last.LastContact > first.LastContact
+	})
+}
+
+// findOpenLink returns the link in the Persist phase that leads to the provider, and whether the reading has one.
+// The reading may be nil.
+func (s directorySnapshot) findOpenLink(reading *replicationReading, provider *serverState) (replicationLink, bool) {
+	if reading == nil {
+		return replicationLink{}, false
 	}
 
-	isLive := func(link replicationLink) bool {
-		return link.isInPersistPhase() && s.serverAtURL(link.Provider) == server
+	for _, link := range reading.Links {
+		if link.isInPersistPhase() && s.serverAtURL(link.Provider) == provider {
+			return link, true
+		}
 	}
-	return slices.ContainsFunc(s.Members, func(other *serverState) bool { return slices.ContainsFunc(other.Last.Links, isLive) })
+	return replicationLink{}, false
 }
 
 func (s *serverState) speaksOnlyLDAPS() bool { return s.describeLDAPS() != "" }
@@ -90,7 +114,7 @@ func (s *serverState) silence() remoteview.Silence {
 		silence.Problem, silence.HasAnswered = s.describeLDAPS(), true
 	case s.LDAP.Contact.State == peer.ConnectionBroken:
 		silence.Problem, silence.HasAnswered = fmt.Sprintf("responds on port %d, but not with valid LDAP", s.port()), true
-	case s.isResponding() == cluster.Unknown && !s.isVouchedFor:
+	case s.isResponding() == cluster.Unknown && !s.isLinkedTo:
 		silence.Problem = fmt.Sprintf("was not queried (%s)", s.LDAP.ProbeError)
 	}
 	return silence

@@ -107,5 +107,6 @@ func (r remoteRun) unreadableCSNsRemedy(servers []*serverState) checks.Remedy {
 	if len(withoutTLS) > 0 {
 		remedy = checks.Fixf("Make StartTLS work on %s, because no password is sent without it.", cluster.NodeNames(withoutTLS)).Then(remedy)
 	}
-	return remedy.Then(checks.Fixf("A server that is empty, or is not set up for replication, has no contextCSN."))
+	return remedy.Then(checks.Fixf("A server that is empty, or is not set up for replication, has no contextCSN. " +
+		"A consumer without the overlay syncprov may show none."))
 }

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakeldap"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/platform"
 )
@@ -119,14 +120,48 @@ func TestServerWithLDAPSIsNotDown(t *testing.T) {
 	}
 }
 
-func TestOpenLinkDoesNotVouchForHungServer(t *testing.T) {
-	server := &serverState{Address: netip.MustParseAddr("10.0.0.2")}
-	link := replicationLink{Provider: "ldap://10.0.0.2", Connected: true, Phase: "Persist"}
-	snapshot := directorySnapshot{Members: []*serverState{{Last: &replicationReading{Links: []replicationLink{link}}}, server}}
+func TestLinkToSilentServer(t *testing.T) {
+	const earlier, later = "20261122010000Z", "20261122010003Z"
+	reading := func(lastContact string) *replicationReading {
+		link := replicationLink{Provider: "ldap://10.0.0.2", Connected: true, Phase: "Persist", LastContact: lastContact}
+		return &replicationReading{CSNs: []string{csn1}, Links: []replicationLink{link}}
+	}
 
-	server.LDAP.Contact.State = peer.NoResponse
-	require.True(t, snapshot.vouchesFor(server))
+	for name, test := range map[string]struct {
+		contact     peer.Contact
+		typedPort   uint16
+		lastContact string
+		want        checks.Status
+		presence    member.Presence
+	}{
+		"link that only stands":     {peer.Contact{State: peer.NoResponse}, 0, earlier, checks.Unknown, member.Silent},
+		"new contact":               {peer.Contact{State: peer.NoResponse}, 0, later, checks.Skip, member.Up},
+		"new contact, typed server": {peer.Contact{State: peer.NoResponse}, ldapPort, later, checks.Unknown, member.Silent},
+		"rejected by a firewall":    {peer.Contact{State: peer.Refused}, 0, earlier, checks.Unknown, member.Silent},
+		"hung server":               {peer.Contact{State: peer.AcceptsButSilent}, 0, later, checks.Fail, member.Silent},
+	} {
+		t.Run(name, func(t *testing.T) {
+			witness := &serverState{Name: "a", First: reading(earlier), Last: reading(test.lastContact)}
+			server := &serverState{Name: "b", Address: netip.MustParseAddr("10.0.0.2"), Port: test.typedPort}
+			server.LDAP.Contact = test.contact
+			state := stateWithInventory(t, witness, server)
+			state.interpretForRemoteRun()
 
-	server.LDAP.Contact.State = peer.AcceptsButSilent
-	require.False(t, snapshot.vouchesFor(server))
+			require.Equal(t, test.want, state.judgeReachableRemotely(state.Members[1]).Status)
+			require.Equal(t, test.presence, state.statusOf(state.Members[1]).Presence)
+		})
+	}
+}
+
+func TestRemoteRunNamesWhatItHasNotChecked(t *testing.T) {
+	recorded := checkstest.ReadCase(t, Module, "consumer_without_syncprov")
+	findings, _ := judgeDirectory(recorded.Scope, checks.NewObservations(recorded.Seen))
+
+	var names []string
+	for _, finding := range findings {
+		if reminder := finding.Marks.Reminder(); reminder != nil {
+			names = append(names, reminder.Name)
+		}
+	}
+	require.Subset(t, names, []string{"clocks", "disks", "comparison of LDAP entries"})
 }

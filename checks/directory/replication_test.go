@@ -97,6 +97,19 @@ func TestJudgeCSN(t *testing.T) {
 					"the newest is dated 2026-11-22 00:48:57 UTC, and the last that arrived is dated 2026-11-22 00:48:40 UTC",
 			},
 		},
+		"parted before the first change of one": {
+			members: []*serverState{
+				serverWithCSNs("a", none, csn1),
+				serverWithCSNs("b", none, csn2, "20261122004840.000000Z#000000#001#000000"),
+			},
+			want: []string{
+				"fail a: the LDAP servers a and b have diverged, and each was still missing changes from the other " +
+					"after 3s; changes of server ID 2, held by b; the newest is dated 2026-11-22 00:48:57 UTC, and none has arrived",
+				"fail b: the LDAP servers b and a have diverged, and each was still missing changes from the other " +
+					"after 3s; changes of server ID 1, held by a; " +
+					"the newest is dated 2026-11-22 00:48:57 UTC, and the last that arrived is dated 2026-11-22 00:48:40 UTC",
+			},
+		},
 		"an ID that nobody wrote under": {
 			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1)},
 			want:    []string{"pass a", "pass b"},

@@ -30,6 +30,8 @@ type directoryState struct {
 	serversFromAllVantages []*serverState
 	// comparisons holds every node's comparison of the masters' entries.
 	comparisons []contentsComparison
+	// canaryReceivers names the servers on which a test entry has arrived.
+	canaryReceivers []string
 	// preferredBackends holds, by node, the server to which the node's HAProxy forwards LDAP.
 	preferredBackends map[string]haproxy.Server
 	// localServers holds what the servers' nodes know about their own slapd.
@@ -53,10 +55,12 @@ func buildDirectoryStates(scope checks.Scope, observations checks.Observations) 
 		comparison, _ := result.Data()
 		comparisons = append(comparisons, comparison)
 	}
+	canaryReceivers := findCanaryReceivers(observations)
 	preferredBackends := findPreferredBackends(observations)
 
 	for i := range states {
 		states[i].comparisons = comparisons
+		states[i].canaryReceivers = canaryReceivers
 		states[i].preferredBackends = preferredBackends
 		states[i].serversFromAllVantages = allServers
 		states[i].separations = states[i].findSeparations()

@@ -166,9 +166,10 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			want: "fail LDAP on b is still missing changes from other servers after 3s",
 		},
 		"with others' changes": {
-			ahead: ahead(103),
-			behind: moving("b", []string{csnAt(90, "001"), csnAt(40, "002")},
-				[]string{csnAt(98, "001"), csnAt(40, "002")}),
+			ahead: moving("a", []string{csnAt(100, "001"), csnAt(50, "003")},
+				[]string{csnAt(103, "001"), csnAt(50, "003")}),
+			behind: moving("b", []string{csnAt(90, "001"), csnAt(40, "003")},
+				[]string{csnAt(98, "001"), csnAt(40, "003")}),
 			want: "fail LDAP on b is still missing changes from other servers after 3s",
 		},
 		"what it lacked arrived": {
@@ -404,6 +405,8 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		for _, h := range hosts {
 			member.Config.Agreements = append(member.Config.Agreements,
 				syncAgreement{RID: "100", Provider: "ldap://" + h + ":389/"})
+			member.Last.Links = append(member.Last.Links,
+				replicationLink{Provider: "ldap://" + h + ":389/", Connected: true, Phase: "Persist"})
 		}
 
 		member.Last.CSNs = []string{csn1}
@@ -436,7 +439,7 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		},
 		"the only master": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true), "a")},
-			want:    "pass LDAP can lose 1 of its 2 servers",
+			want:    "pass 2 of 2 LDAP servers respond, but LDAP becomes read-only if its only master fails",
 		},
 		"a replica of nobody": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true))},

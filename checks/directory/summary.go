@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/member"
+	"carbonio-check/internal/x/xslices"
 )
 
 // The age of a missing change compares its writer's clock with the probing node's, so it is shown only within these bounds.
@@ -15,7 +16,17 @@ const (
 	maxPlausibleAge = 365 * 24 * time.Hour
 )
 
-func summarize(subject summary.Subject) string {
+// summarize returns the module's line of facts. That line takes a pass of directory.tolerance as proof that LDAP can lose a
+// server, so it does not get those that promise nothing.
+func summarize(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) string {
+	findings = xslices.Filter(findings, func(finding checks.Finding) bool {
+		_, promisesNothing := finding.Marks.Reading().(noPromise)
+		return !promisesNothing
+	})
+	return summary.Func(describeCluster)(scope, findings, clusters)
+}
+
+func describeCluster(subject summary.Subject) string {
 	return subject.Cluster(summary.Cluster{
 		Members:   "LDAP servers",
 		Tolerance: failureToleranceCheck,
@@ -41,6 +52,9 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 	case server.speaksOnlyLDAPS():
 		status.Detail = "up, with LDAPS"
 		return status
+	case server.isLinkedTo:
+		status.Presence = member.Silent
+		return status
 	case server.isResponding() != cluster.Yes:
 		status.Presence = summary.PresenceAfter(server.LDAP.Contact)
 		return status
@@ -59,13 +73,15 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 
 // missingChangesOf returns whether directory.csn finds changes missing on the server, and for how long at least.
 func (d directoryState) missingChangesOf(server *serverState) member.Lag {
-	target := d.newestCSNsAtFirstRead()
-	finding := d.judgeCSN(server, target)
+	finding := d.judgeCSN(server, d.newestCSNsAtFirstRead())
 	if _, isCompared := summary.MeasurementOf(&finding, lagMetric); !isCompared && finding.Status != checks.Pass {
 		return member.Lag{}
 	}
 
-	gaps := d.findGaps(server, target)
+	gaps := d.findGaps(server, d.newestCSNsAtFirstRead())
+	if finding.Status == checks.Pass {
+		gaps = d.findMissingChanges(server)
+	}
 	if len(gaps) == 0 {
 		return member.Behind(0, member.Changes)
 	}

@@ -4,11 +4,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
 )
 
 // stalledPair returns two servers, of which the second lacks a change that was made 410 ms after its last one. They are
@@ -37,6 +40,32 @@ func TestAgeOfMissingChanges(t *testing.T) {
 		state := stalledPair(t, age)
 		assert.Equal(t, want, state.statusOf(state.Members[1]).Lag.Predicate(), age)
 		assert.Equal(t, "none", state.statusOf(state.Members[0]).Lag.String(), age)
+	}
+}
+
+func TestLinePromisesOnlyWhatWasSeen(t *testing.T) {
+	withLink := func(server *serverState) *serverState {
+		server.Last.Links = []replicationLink{{Provider: "ldap://other", Connected: true, Phase: "Persist"}}
+		return server
+	}
+	replica := withLink(serverWithCSNs("b", csn1))
+	replica.Replica = true
+
+	for name, test := range map[string]struct {
+		members    []*serverState
+		isPromised bool
+	}{
+		"open links":      {[]*serverState{withLink(serverWithCSNs("a", csn1)), withLink(serverWithCSNs("b", csn1))}, true},
+		"only equal CSNs": {[]*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1)}, false},
+		"one master":      {[]*serverState{serverWithCSNs("a", csn1), replica}, false},
+	} {
+		state := stateWithInventory(t, test.members...)
+		finding, clusters := state.judgeFailureTolerance()
+		line := Module.Summarize(state.scope, []checks.Finding{finding}, clusters)
+
+		assert.Equal(t, checks.Pass, finding.Status, name)
+		assert.Contains(t, line, "2 of 2 LDAP servers up", name)
+		assert.Equal(t, test.isPromised, strings.Contains(line+finding.Message.String(), "can lose"), name)
 	}
 }
 
