@@ -110,7 +110,7 @@ func (c clusterState) isFetching(broker brokerState) cluster.Tristate {
 	switch {
 	case age > maxAge:
 		return cluster.No
-	case age <= fetchMargin && sinceAttempt-age > fetchMargin:
+	case age < fetchMargin && sinceAttempt-age > fetchMargin:
 		return cluster.Yes
 	}
 	return cluster.Unknown
