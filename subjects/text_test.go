@@ -22,6 +22,7 @@ var directFileReaders = map[string]string{
 	"fleet/":                             "the program itself, and the output of its playbook",
 	"history/":                           "its own directory",
 	"machine/owner_linux.go":             "/proc",
+	"machine/secret.go":                  "a password, which may come from a pipe, for text.ReadLimited",
 	"report/browser/":                    "embedded files",
 }
 

@@ -118,7 +118,7 @@ var brokersCheck = &checks.Check{
 	Limits: []string{
 		limits.SlowMembers,
 		"If Kafka lists a broker that does not respond, the run waits until Kafka drops it or hears from it again. That takes " +
-			"a few seconds with KRaft, and up to about 25 seconds with ZooKeeper. The command outages does not wait.",
+			"a few seconds with KRaft, and a little longer than the session timeout with ZooKeeper. The command outages does not wait.",
 		"With ZooKeeper, a broker counts as up if it is still listed after its session timeout. If ZooKeeper's leader stops " +
 			"at the same moment, a dead broker can stay listed for longer.",
 		"In a remote run, a broker that Kafka has already dropped, and that neither votes nor holds a replica, fails only if " +
@@ -190,7 +190,7 @@ var quorumCheck = &checks.Check{
 		"If no controller responds to two requests, the quorum counts as lost only if most voters are down. It is unknown if " +
 			"they run but cannot reach each other, or if this machine can reach none of the separate controllers.",
 		"A separate controller counts as up once the leader has had a new fetch from it, which adds over a second to a run. " +
-			"With a --timeout below 5 seconds, one that has only just stopped can be missed.",
+			"With a --timeout below the default, one that has only just stopped can be missed.",
 		"Where some brokers vote, a separate controller that the leader has never heard from is taken for a broker.",
 	},
 }
