@@ -64,7 +64,8 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		RunE: func(cmd *cobra.Command, names []string) error {
-			if len(names) == 0 {
+			// With --servers, the error about the missing subject says more than the help.
+			if len(names) == 0 && len(opts.probes.Servers) == 0 {
 				cmd.SetOut(cmd.ErrOrStderr())
 				_ = cmd.Help()
 				return app.ExitCannotRun

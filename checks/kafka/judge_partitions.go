@@ -20,7 +20,7 @@ import (
 var partitionProblemFormats = []string{
 	partitionUnderReplicated: "%s out-of-sync replicas",
 	partitionUnwritable:      "%s too few in-sync replicas to accept writes",
-	partitionLeaderless:      "%s no leader",
+	partitionLeaderless:      "%s no working leader",
 }
 
 // judgePartitions checks that every partition has a leader and all of its replicas in sync.

@@ -35,7 +35,7 @@ const controllerPort = 9093
 const controllerRole = "controller"
 
 // judgeController checks that all brokers belong to one cluster and report the same controller.
-// A broker that is down, or that reaches no controller, reports none and is not counted.
+// A broker that is down, or that the quorum misses, reports none and is not counted.
 func (c clusterState) judgeController() checks.Finding {
 	if len(c.foreign) > 0 {
 		ids, idLines := collectValuesByBroker(c.Members, func(b brokerState) string { return b.ClusterID })
@@ -85,6 +85,12 @@ func (c clusterState) judgeController() checks.Finding {
 	unchecked := xslices.Filter(c.Members, func(b brokerState) bool {
 		return c.isAlive(b) != cluster.No && !c.isOutOfReach(b) && !b.ControllerUnreachable && c.reportedController(b) == ""
 	})
+	if cutOff := xslices.Filter(c.responding, c.mayHaveJustLostController); len(cutOff) > 0 {
+		return controllerCheck.Unknown(c, clusterTarget, "%s reported %s as the Kafka controller, but %s got no response from it",
+			c.formatBrokerCount(len(reports)), controllers[0], english.List(cluster.NodeNames(cutOff))).
+			WithRemedy(c.controllerConnectivityRemedy(cutOff)).
+			CausedBy(quorumCheck.Ref(clusterTarget))
+	}
 	if len(unchecked) > 0 {
 		finding := controllerCheck.Unknown(c, clusterTarget,
 			"%s reported %s as the Kafka controller, but %s could not be queried",

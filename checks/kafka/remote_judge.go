@@ -100,9 +100,12 @@ func (c clusterState) reportLostBroker(broker brokerState) checks.Finding {
 	case broker.Contact.State == peer.Refused:
 		return c.judgeDownBroker(broker)
 	}
-	return brokersCheck.Fail(c, node, "the Kafka broker on %s is down, according to the other brokers", node).
-		Got("from this machine, it %s", silenceOf(broker).Problem).
-		WithRemedy(showStatusRemedy(node))
+
+	finding := brokersCheck.Fail(c, node, "the Kafka broker on %s is down, according to the other brokers", node)
+	if c.isListed(broker) {
+		finding = brokersCheck.Fail(c, node, "the Kafka broker on %s is down, because the controller no longer hears from it", node)
+	}
+	return finding.Got("from this machine, it %s", silenceOf(broker).Problem).WithRemedy(showStatusRemedy(node))
 }
 
 // judgeEndpointRemotely is like judgeEndpoint, but blames no broker for the way in which this machine resolves names.

@@ -67,6 +67,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	case member.Cluster == nil:
 		return memberListAgreementCheck.Unknown(member, node,
 			"the Patroni member list could not be read from %s because %s", node, member.ClusterError).
+			WithRemedy(c.lostDCSRemedy(node)).
 			CausedBy(leaderLockCheck.Ref(node), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
 	}
 	return memberListAgreementCheck.Pass(member, node, "Patroni on %s is a member of %s", node, status.Patroni.Scope).
@@ -76,6 +77,10 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 // judgeUnresponsivePatroni returns the failure for a member whose Patroni gave no usable response.
 func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Finding {
 	node := member.Node()
+	if member.isPostgresHanging() {
+		return c.reportHangingPostgres(memberListAgreementCheck, node, member)
+	}
+
 	finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 		Got("%s", member.Contact).
 		Want("a response on port %s", strconv.Itoa(c.apiPortOf(member))).

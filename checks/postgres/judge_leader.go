@@ -75,11 +75,11 @@ func (c clusterState) judgeLeader() checks.Finding {
 }
 
 // reportHangingPostgres returns the failure for a member whose PostgreSQL lets no client in. Patroni keeps its own connection,
-// so it neither notices that nor fails over.
+// so it may neither notice that nor fail over.
 func (c clusterState) reportHangingPostgres(check *checks.Check, target string, member clusterMember) checks.Finding {
 	node := member.Node()
 
-	finding := check.Fail(c.provenance, target, "PostgreSQL on %s %s, although Patroni reports it as running", node, member.PostgresContact).
+	finding := check.Fail(c.provenance, target, "PostgreSQL on %s %s, although its Patroni does", node, member.PostgresContact).
 		Want("a response to a new connection").
 		WithRemedy(checks.Fixf("Find out whether PostgreSQL's main process is stopped (state T) or waits for a disk (state D).").
 			InspectOn(node, "ps -o pid,stat,wchan,cmd -C postgres,postmaster\n%s", showJournalCommand)).
@@ -108,6 +108,11 @@ func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 // possibleLeaders holds the members whose role is unknown.
 func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks.Finding {
 	holder, lockIsHeld := c.lockHolder()
+	if lockIsHeld && holder.isPostgresHanging() && holder.lacksStatus() {
+		finding := c.reportHangingPostgres(leaderCheck, clusterTarget, holder)
+		finding.Message = checks.Textf("the PostgreSQL leader %s hangs, so no node accepts writes", holder.Node())
+		return finding.AsOutage().CausedBy(memberListAgreementCheck.Ref(holder.Node()))
+	}
 	if lockIsHeld && holder.lacksStatus() {
 		return c.Unknown(leaderCheck, "%s holds Patroni's leader lock but is not responding", holder.patroniName)
 	}

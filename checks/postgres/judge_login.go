@@ -143,7 +143,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	case data.SocketError != "":
 		return connectionsCheck.Skip(result, node,
 			"logins.postgres is not configured, and the user postgres cannot log in through the socket: %s", data.SocketError)
-	case data.Contact.State != "" && remote.IsRun(c.scope):
+	case data.Contact.State != "" && remote.IsRun(c.scope) && !isPatroniCluster(c.scope):
 		return connectionsCheck.Unknown(result, node, "from this machine, PostgreSQL on %s %s", node, data.Contact).
 			WithRemedy(checks.Fixf("Run the check on %s, because a single server may accept only local connections.", node))
 	case data.Contact.State != "":
@@ -195,7 +195,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	case refusal.isAuthFailure() && remote.HasTypedServers(c.scope):
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s rejected the credentials of %s", node, result.Target.Ask.User).
 			Got("%s", refusal.Message).
-			WithRemedy(checks.Fixf("Give a PostgreSQL role with --user, and its password with --password-file."))
+			WithRemedy(checks.Fixf("Check the PostgreSQL role of --user, and the password in the file of --password-file."))
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
 			"PostgreSQL on %s rejected the credentials in logins.postgres", node).

@@ -37,8 +37,12 @@ func (c clusterState) nodeRejoinsWithoutLoss(node string) bool {
 
 // leaderDataDir returns the data directory of the leader's major version, which all members share.
 func (c clusterState) leaderDataDir() shell.Command {
-	leader, _ := c.soleLeader()
-	return dataDir(leader.majorVersionOrSupported())
+	reference, _ := c.soleLeader()
+	known := c.filterMembers(func(m clusterMember) bool { return m.latestStatus().ServerVersion > 0 })
+	if reference.lacksStatus() && len(known) > 0 {
+		reference = known[0]
+	}
+	return dataDir(reference.majorVersionOrSupported())
 }
 
 // startPatroniRemedy returns the summary followed by start, the command that starts Patroni. If the node may be a former

@@ -265,7 +265,7 @@ func (c clusterState) groupLostDCS(findings []checks.Finding) []checks.Finding {
 }
 
 // skipRemoteLogin returns a skip and true if a remote run has no way to a member's PostgreSQL.
-// Without Patroni nothing vouches for the server, so its silence stays unknown.
+// The silence of a typed server stays unknown, and so does that of one for which no Patroni vouches.
 func (c clusterState) skipRemoteLogin(result loginResult, data sqlSessionData) (checks.Finding, bool) {
 	node := result.Target.Node
 	skip := func(name, reason string) (checks.Finding, bool) {
@@ -278,7 +278,7 @@ func (c clusterState) skipRemoteLogin(result loginResult, data sqlSessionData) (
 		return skip("SQL on the other members", "not in --servers")
 	case result.Target.Address == "":
 		return skip("SQL on "+node, "PostgreSQL's address or port is unknown")
-	case data.Contact.State != "":
+	case data.Contact.State != "" && !remote.IsTyped(c.scope.Node(node)):
 		return skip("SQL on "+node, "this machine cannot connect")
 	}
 	return checks.Finding{}, false

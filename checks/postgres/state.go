@@ -66,9 +66,10 @@ func (m clusterMember) postgresVersion() (int, checks.Provenance) {
 // isPostgresDown reports whether, according to Patroni, PostgreSQL is neither running nor changing its state.
 func (m clusterMember) isPostgresDown() bool { return m.hasStatus() && m.latestStatus().isDown() }
 
-// isPostgresHanging reports whether Patroni calls PostgreSQL running, although that does not answer a new client.
+// isPostgresHanging reports whether PostgreSQL does not answer a new client, although its Patroni responds. If all of its
+// processes hang, Patroni returns the member list, but no status.
 func (m clusterMember) isPostgresHanging() bool {
-	return m.hasOwnStatus() && m.PostgresContact.State == peer.AcceptsButSilent
+	return m.hasResponded() && !m.isOutOfReach() && m.PostgresContact.State == peer.AcceptsButSilent
 }
 
 // timeSinceDCSContact returns how long the member had been without contact to Consul, Patroni's distributed
@@ -433,7 +434,8 @@ func (c clusterState) staleLockHolder(member clusterMember) string {
 	}
 
 	for _, other := range c.Members {
-		if member.findListedMember(other.Target).Role == rolePromoted {
+		// A leader that cannot reach the DCS steps down before its lock expires, and a new one has the lock before it leads.
+		if other.Cluster == nil && other.latestStatus().Unlocked || member.findListedMember(other.Target).Role == rolePromoted {
 			continue
 		}
 		isListedHolder := strings.EqualFold(other.patroniName, member.Cluster.lockHolder())
