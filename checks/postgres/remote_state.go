@@ -74,12 +74,17 @@ func (m listedMember) toStatus(reporter memberStatus) *memberStatus {
 	return status
 }
 
-// listReporter returns a member whose list is current, preferably the leader. It returns an empty member if there is none.
-func (c clusterState) listReporter() clusterMember {
-	reporters := c.filterMembers(func(m clusterMember) bool {
+// currentReporters returns the members whose list is current.
+func (c clusterState) currentReporters() []clusterMember {
+	return c.filterMembers(func(m clusterMember) bool {
 		sinceContact, _ := m.timeSinceDCSContact()
 		return m.Cluster != nil && len(m.Cluster.Members) > 0 && sinceContact <= c.lockTTL() && !m.latestStatus().FailsafeActive
 	})
+}
+
+// listReporter returns a member whose list is current, preferably the leader. It returns an empty member if there is none.
+func (c clusterState) listReporter() clusterMember {
+	reporters := c.currentReporters()
 	if len(reporters) == 0 {
 		return clusterMember{}
 	}

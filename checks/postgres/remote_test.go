@@ -119,6 +119,17 @@ func TestMemberListIsHearsayUntilTheTTLHasPassed(t *testing.T) {
 	}
 }
 
+// Otherwise the run would end with lists that disagree.
+func TestMemberIsAwaitedUntilEveryListHasDroppedIt(t *testing.T) {
+	servers := newRemoteCluster()
+	leader := *servers[1].Status
+	leader.Role = "primary"
+	servers[0] = patroniData{Status: &leader, Cluster: &clusterListing{Members: servers[1].Cluster.Members[:2]}}
+
+	_, awaited := findSilentMembers(servers.observe(t, 20*time.Second, "pg2"))
+	assert.Equal(t, []string{"pg3"}, awaited)
+}
+
 // A second look ends when the dead leader's lock expires. The other replica then needs a cycle to follow the successor.
 func TestReplicaIsNotBlamedDuringAFailover(t *testing.T) {
 	promotedAt := time.Date(2027, 1, 9, 15, 0, 0, 0, time.UTC)

@@ -7,6 +7,7 @@ package postgres
 // an entry that has outlived the ttl.
 
 import (
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
@@ -33,6 +34,9 @@ func (c clusterState) isUnconfirmed(member clusterMember) bool {
 		return false
 	}
 
-	entry := c.entryOf(member)
-	return entry.Name != "" && !entry.toStatus(memberStatus{}).isDown() && c.listReporter().At.Sub(member.At) <= c.lockTTL()+expiryMargin
+	// Every list counts, because the entry may expire between the requests of one look.
+	return slices.ContainsFunc(c.currentReporters(), func(reporter clusterMember) bool {
+		entry := reporter.findListedMember(member.Target)
+		return entry.Name != "" && !entry.toStatus(memberStatus{}).isDown() && reporter.At.Sub(member.At) <= c.lockTTL()+expiryMargin
+	})
 }
