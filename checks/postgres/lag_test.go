@@ -43,23 +43,11 @@ func TestOnlyLastingLagIsReported(t *testing.T) {
 				start := time.Now()
 				lastSecond := len(test.lagMiB) - 1
 
-				rendered := judgePatroniWith(t, func(address, path string) string {
+				rendered := judgePatroniWith(t, test.listedMiB<<20, func() (written int64, replica walPositions) {
 					second := min(int(time.Since(start).Seconds()), lastSecond)
-					written := (100 + 20*second) << 20
-					switch {
-					case path == "/cluster":
-						return fmt.Sprintf(`{"members": [{"name": "svc1.example.com", "role": "leader", "state": "running"},
-							{"name": "svc2.example.com", "role": "replica", "state": "streaming", "lag": %d}]}`, test.listedMiB<<20)
-					case path == "/history":
-						return "[]"
-					case path == "/config":
-						return `{"ttl": 30}`
-					case address == "10.0.0.1:8008":
-						return fmt.Sprintf(`{"state": "running", "role": "primary", "xlog": {"location": %d},
-							"replication": [{"application_name": "svc2.example.com", "state": "streaming"}]}`, written)
-					}
-					return fmt.Sprintf(`{"state": "running", "role": "replica",
-						"xlog": {"received_location": %d, "replayed_location": %[1]d}}`, written-test.lagMiB[second]<<20)
+					written = int64(100+20*second) << 20
+					received := written - int64(test.lagMiB[second])<<20
+					return written, walPositions{Received: received, Replayed: received}
 				})
 
 				assert.Contains(t, rendered, string(test.want)+" postgres.replicas [svc2.example.com]")
@@ -89,26 +77,12 @@ func TestReplicaMustReceiveWhatItLacks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				rendered := judgePatroniWith(t, func(address, path string) string {
-					received := written
+				rendered := judgePatroniWith(t, 500, func() (int64, walPositions) {
+					replica := walPositions{Received: written, Replayed: written - 500, ReplayPaused: test.isReplayPaused}
 					if time.Since(start) < test.arrival {
-						received -= 500
+						replica.Received -= 500
 					}
-
-					switch {
-					case path == "/cluster":
-						return `{"members": [{"name": "svc1.example.com", "role": "leader", "state": "running"},
-							{"name": "svc2.example.com", "role": "replica", "state": "streaming", "lag": 500}]}`
-					case path == "/history":
-						return "[]"
-					case path == "/config":
-						return `{"ttl": 30}`
-					case address == "10.0.0.1:8008":
-						return fmt.Sprintf(`{"state": "running", "role": "primary", "xlog": {"location": %d},
-							"replication": [{"application_name": "svc2.example.com", "state": "streaming"}]}`, written)
-					}
-					return fmt.Sprintf(`{"state": "running", "role": "replica",
-						"xlog": {"received_location": %d, "replayed_location": %d, "paused": %t}}`, received, written-500, test.isReplayPaused)
+					return written, replica
 				})
 
 				for _, want := range test.want {
@@ -120,8 +94,27 @@ func TestReplicaMustReceiveWhatItLacks(t *testing.T) {
 	}
 }
 
-// judgePatroniWith runs the Patroni probe against two members that reply with respond, and returns the findings.
-func judgePatroniWith(t *testing.T, respond func(address, path string) string) string {
+// judgePatroniWith runs the Patroni probe against a leader and a replica, and returns the findings. Each request
+// calls positions.
+func judgePatroniWith(t *testing.T, listedLag int, positions func() (written int64, replica walPositions)) string {
+	respond := func(address, path string) string {
+		written, replica := positions()
+		switch {
+		case path == "/cluster":
+			return fmt.Sprintf(`{"members": [{"name": "svc1.example.com", "role": "leader", "state": "running"},
+				{"name": "svc2.example.com", "role": "replica", "state": "streaming", "lag": %d}]}`, listedLag)
+		case path == "/history":
+			return "[]"
+		case path == "/config":
+			return `{"ttl": 30}`
+		case address == "10.0.0.1:8008":
+			return fmt.Sprintf(`{"state": "running", "role": "primary", "xlog": {"location": %d},
+				"replication": [{"application_name": "svc2.example.com", "state": "streaming"}]}`, written)
+		}
+		return fmt.Sprintf(`{"state": "running", "role": "replica", "xlog": {"received_location": %d, "replayed_location": %d, "paused": %t}}`,
+			replica.Received, replica.Replayed, replica.ReplayPaused)
+	}
+
 	const node = "mbox1.example.com"
 	scope := twoDatabaseScope(node, true)
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
