@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
@@ -89,7 +90,7 @@ func (c clusterState) judgeController() checks.Finding {
 		return controllerCheck.Unknown(c, clusterTarget, "%s reported %s as the Kafka controller, but %s got no response from it",
 			c.formatBrokerCount(len(reports)), controllers[0], english.List(cluster.NodeNames(cutOff))).
 			WithRemedy(c.controllerConnectivityRemedy(cutOff)).
-			CausedBy(quorumCheck.Ref(clusterTarget))
+			CausedBy(quorumCheck.Ref(clusterTarget), address.Port(controllers[0], controllerPort))
 	}
 	if len(unchecked) > 0 {
 		finding := controllerCheck.Unknown(c, clusterTarget,

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -226,7 +227,7 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 		return failureToleranceCheck.Skip(c, clusterTarget, "there is only one broker, so there is no redundancy")
 	case slices.ContainsFunc(c.responding, c.mayHaveJustLostController):
 		return failureToleranceCheck.Unknown(c, clusterTarget, "redundancy is unknown because some brokers may have lost the controller").
-			CausedBy(controllerCheck.Ref(clusterTarget))
+			CausedBy(controllerCheck.Ref(clusterTarget), address.Port(c.nodeName(c.quorum.Leader), controllerPort))
 	case c.hasUnknownMinISR():
 		return failureToleranceCheck.Unknown(c, clusterTarget,
 			"could not check how many in-sync replicas each topic requires")
