@@ -214,6 +214,9 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 	withoutSpare := xslices.Filter(c.partitions, partitionState.needsEveryReplica)
 
 	switch {
+	case survivesOneLoss == cluster.Yes && slices.ContainsFunc(c.responding, c.mayHaveJustLostController):
+		return failureToleranceCheck.Unknown(c, clusterTarget, "redundancy is unknown because some brokers may have lost the controller").
+			CausedBy(controllerCheck.Ref(clusterTarget), address.Port(c.nodeName(c.quorum.Leader), controllerPort))
 	case survivesOneLoss == cluster.Yes && len(withoutSpare) > 0:
 		return c.warnOfTopicsWithoutSpareReplica(withoutSpare)
 	case survivesOneLoss == cluster.Yes:
@@ -225,9 +228,6 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	case survivesOneLoss == cluster.No:
 		return failureToleranceCheck.Skip(c, clusterTarget, "there is only one broker, so there is no redundancy")
-	case slices.ContainsFunc(c.responding, c.mayHaveJustLostController):
-		return failureToleranceCheck.Unknown(c, clusterTarget, "redundancy is unknown because some brokers may have lost the controller").
-			CausedBy(controllerCheck.Ref(clusterTarget), address.Port(c.nodeName(c.quorum.Leader), controllerPort))
 	case c.hasUnknownMinISR():
 		return failureToleranceCheck.Unknown(c, clusterTarget,
 			"could not check how many in-sync replicas each topic requires")

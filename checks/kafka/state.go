@@ -357,16 +357,13 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 	if slices.Contains(c.voterNodes(), broker.Node()) && !keepsUp {
 		return cluster.No
 	}
-	if broker.ControllerUnreachable {
-		return cluster.Unknown
-	}
 	return alive
 }
 
 // mayHaveJustLostController reports whether the broker has waited for the controller in vain, although the quorum counts it.
 // The quorum's description is older than that timeout.
 func (c clusterState) mayHaveJustLostController(broker brokerState) bool {
-	return c.quorum != nil && broker.ControllerUnreachable && c.isWorking(broker) == cluster.Unknown
+	return c.quorum != nil && broker.ControllerUnreachable && c.isWorking(broker) == cluster.Yes
 }
 
 // isControllerLate reports whether no controller responds although the quorum may exist. The controller may be overloaded,
