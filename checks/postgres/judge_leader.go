@@ -82,7 +82,7 @@ func (c clusterState) reportHangingPostgres(check *checks.Check, target string, 
 	finding := check.Fail(c.provenance, target, "PostgreSQL on %s %s, although its Patroni does", node, member.PostgresContact).
 		Want("a response to a new connection").
 		WithRemedy(checks.Fixf("Find out whether PostgreSQL's main process is stopped (state T) or waits for a disk (state D).").
-			InspectOn(node, "ps -o pid,stat,wchan,cmd -C postgres,postmaster\n%s", showJournalCommand)).
+			InspectOn(node, "%s\n%s", showProcessesCommand, showJournalCommand)).
 		CausedBy(serverCheck.Ref(node), dataDiskRef(node))
 	return headline.Mark(finding, "PostgreSQL hangs", "PostgreSQL responds again")
 }
@@ -155,7 +155,7 @@ func (c clusterState) reportMissingLeader() checks.Finding {
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but its promotion has not finished, so no node accepts writes", holder.Node()).
 			WithRemedy(checks.Fixf("PostgreSQL must first replay all WAL that it has received. If this lasts, find out what holds up the replay.").
-				InspectOn(holder.Node(), "ps -o pid,stat,wchan,cmd -C postgres\n%s", showJournalCommand)).
+				InspectOn(holder.Node(), "%s\n%s", showProcessesCommand, showJournalCommand)).
 			CausedBy(dataDiskRef(holder.Node()))
 		finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
 	case lockIsHeld && holder.hasStatus() && holder.latestStatus().State != stateRunning:

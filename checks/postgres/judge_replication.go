@@ -207,7 +207,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is receiving nothing", node, distance).
 			Want("new WAL within %v", maxReceiveWait).
 			WithRemedy(checks.Fixf("Check that %s can reach PostgreSQL on %s. If it can, find out whether its walreceiver hangs.", node, leader.Node()).
-				InspectOn(node, "ps -o pid,stat,wchan,cmd -C postgres\n%s", showJournalCommand))
+				InspectOn(node, "%s\n%s", showProcessesCommand, showJournalCommand))
 		finding = headline.Mark(finding, "PostgreSQL replica is stuck behind", "PostgreSQL replica is in sync again")
 		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
 

@@ -29,6 +29,8 @@ var (
 
 	showJournalCommand = shell.Commandf("journalctl -u patroni -n 50")
 	listMembersCommand = patronictl("list")
+	// showProcessesCommand shows whether a process is stopped or waits for a disk. Some packages name the server postmaster.
+	showProcessesCommand = shell.Commandf("ps -o pid,stat,wchan,cmd -C postgres,postmaster")
 	// serverUnit is the unit that starts PostgreSQL if there is no Patroni.
 	serverUnit = shell.PerOS(shell.Commandf("%s", programs.PostgreSQL.UnitFile()), shell.Commandf("postgresql-%d.service", support.PostgresVersion))
 	// showServerLogCommand shows the log of a PostgreSQL without Patroni. On RHEL, the server writes to the journal only
