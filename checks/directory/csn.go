@@ -195,7 +195,7 @@ func (s *serverState) hasReadableCSNs() bool {
 
 // hasNeverSynced reports whether the server has never finished its initial copy of the entries.
 // That is certain only if even the root DN, which may read everything, finds no contextCSN. A stored root entry has one,
-// although observations of 0.10.0 and earlier lack its values.
+// although observations of 0.9.0 and earlier lack its values.
 func (s *serverState) hasNeverSynced() bool {
 	storesCSNs := s.StoresRootEntry != nil && *s.StoresRootEntry
 	return s.User == rootDN && s.Suffix == "" && s.hasReadableCSNs() && len(s.Last.CSNs) == 0 && !storesCSNs

@@ -73,12 +73,13 @@ func (d directoryState) statusOf(server *serverState) member.Status {
 
 // missingChangesOf returns whether directory.csn finds changes missing on the server, and for how long at least.
 func (d directoryState) missingChangesOf(server *serverState) member.Lag {
-	finding := d.judgeCSN(server, d.newestCSNsAtFirstRead())
+	target := d.newestCSNsAtFirstRead()
+	finding := d.judgeCSN(server, target)
 	if _, isCompared := summary.MeasurementOf(&finding, lagMetric); !isCompared && finding.Status != checks.Pass {
 		return member.Lag{}
 	}
 
-	gaps := d.findGaps(server, d.newestCSNsAtFirstRead())
+	gaps := d.findGaps(server, target)
 	if finding.Status == checks.Pass {
 		gaps = d.findMissingChanges(server)
 	}

@@ -123,12 +123,12 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 			findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
 		}
 
-		switch {
-		case c.isLeader(member) == cluster.Yes && member.isPostgresHanging():
-			available.Unseen = append(available.Unseen, member)
-			continue
-		case c.isLeader(member) == cluster.Yes:
-			available.Yes = append(available.Yes, member)
+		if c.isLeader(member) == cluster.Yes {
+			if member.isPostgresHanging() {
+				available.Unseen = append(available.Unseen, member)
+			} else {
+				available.Yes = append(available.Yes, member)
+			}
 			continue
 		}
 

@@ -96,7 +96,7 @@ func (c clusterState) assessReplicaFreshness(
 	switch {
 	case failed && status.State != stateRunning, status.State == stateCreatingReplica, replica.isPostgresHanging():
 		return notReadyForFailover(replication.Message)
-	case c.exceedsFailoverLag(replica, leader):
+	case exceedsFailoverLag(lag, leader):
 		readiness := notReadyForFailover("its lag exceeds maximum_lag_on_failover")
 		if status.isInTransition() {
 			// A PostgreSQL that is starting or stopping reports no WAL position, which only looks like lag.
@@ -165,8 +165,7 @@ func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 
 // exceedsFailoverLag reports whether the replica is too far behind for Patroni to promote it.
 // Without the leader's status, only Patroni's own figure is known.
-func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
-	lag := c.measureLag(replica, leader)
+func exceedsFailoverLag(lag lagReading, leader clusterMember) bool {
 	if !leader.hasStatus() {
 		return lag.isListedAsBehind()
 	}
