@@ -78,10 +78,6 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 		if *noConfig && flags.Changed("config") {
 			return errors.New("--no-config cannot be used with --config")
 		}
-		// An unset variable in a CI job must not turn into a run without a login.
-		if flags.Changed("password-file") && opts.Login.PasswordFile == "" {
-			return errors.New("--password-file needs a value: write --password-file FILE")
-		}
 		opts.NamesConfig = flags.Changed("config")
 		maps.Copy(opts.FlagSettings, readSettingFlags())
 		return cmp.Or(rejectSplitHostList(cmd, suite, opts.InventoryPaths), rejectSplitServers(cmd, suite, opts.Servers))

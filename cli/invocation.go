@@ -101,13 +101,8 @@ func flagWords(flag *pflag.Flag) []string {
 		name = "-" + flag.Shorthand
 	}
 
-	list, isList := flag.Value.(pflag.SliceValue)
-	if !isList {
-		return []string{name, flag.Value.String()}
-	}
-
 	var words []string
-	for _, value := range list.GetSlice() {
+	for _, value := range listValues(flag) {
 		words = append(words, name, value)
 	}
 	return words

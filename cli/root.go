@@ -112,6 +112,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 	)
 	addCompletionCommand(root)
 	addHelp(root, suite)
+	rejectEmptyValues(root)
 	explainUsageErrors(root)
 	return root
 }

@@ -28,10 +28,8 @@ type statementValue struct {
 
 func (v statementValue) Set(typed string) error {
 	value := config.CanonicalValue(v.setting, typed)
-	if value != "" {
-		v.settings[v.setting.Key] = value
-		v.settings["--"+v.setting.Flag] = value
-	}
+	v.settings[v.setting.Key] = value
+	v.settings["--"+v.setting.Flag] = value
 
 	if v.setting.Check == nil {
 		return nil

@@ -84,13 +84,17 @@ func explainFlagError(cmd *cobra.Command, err error) error {
 		return explainInvalidValue(invalid)
 	}
 	if missing, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		placeholder, _ := help.DescribeFlag(missing.GetFlag())
-		return fmt.Errorf("--%s needs a value: write --%[1]s %s", missing.GetFlag().Name, placeholder)
+		return explainMissingValue(missing.GetFlag())
 	}
 	if malformed, ok := errors.AsType[*pflag.InvalidSyntaxError](err); ok {
 		return fmt.Errorf("unknown flag %s: see %s", malformed.GetSpecifiedFlag(), describeHelpCommand(cmd))
 	}
 	return err
+}
+
+func explainMissingValue(flag *pflag.Flag) error {
+	placeholder, _ := help.DescribeFlag(flag)
+	return fmt.Errorf("--%s needs a value: write --%[1]s %s", flag.Name, placeholder)
 }
 
 func explainUnknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
@@ -135,6 +139,9 @@ var expectedValues = map[string]string{
 func explainInvalidValue(invalid *pflag.InvalidValueError) error {
 	flag, typed := invalid.GetFlag(), invalid.GetValue()
 
+	if errors.Is(invalid, errEmptyValue) {
+		return explainMissingValue(flag)
+	}
 	if _, err := strconv.ParseUint(typed, 10, 16); err == nil && flag.Value.Type() == "duration" {
 		return fmt.Errorf("--%s %s needs a unit: write --%[1]s %[2]ss for seconds, %[2]sm for minutes or %[2]sh for hours", flag.Name, typed)
 	}
