@@ -166,7 +166,8 @@ func NewPlan(
 	timerDelays := timerdelay.Start()
 	defer timerDelays.Stop()
 
-	plan := Plan{knownSecrets: &secrets.Set{}, logins: secrets.FindRefs(scope.Settings)}
+	configured, _ := secrets.Configured.Value(scope)
+	plan := Plan{knownSecrets: &secrets.Set{}, logins: xslices.AppendMissing(secrets.FindRefs(scope.Settings), configured...)}
 	host = secrets.Watch(host, plan.knownSecrets.Add)
 
 	var listings []*targetListingJob

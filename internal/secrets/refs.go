@@ -10,8 +10,12 @@ import (
 
 var refType = reflect.TypeFor[platform.SecretRef]()
 
+// Configured names all secrets of the configuration. They include those of the alerts, which are not among the settings of
+// a scope, but which a custom check may print.
+var Configured = checks.Input[[]platform.SecretRef]{Name: "configured secrets"}
+
 // FindRefs returns every non-empty platform.SecretRef that the settings contain, at any depth.
-func FindRefs(settings any) []platform.SecretRef { return findRefs(reflect.ValueOf(settings)) }
+func FindRefs(settings ...any) []platform.SecretRef { return findRefs(reflect.ValueOf(settings)) }
 
 func findRefs(value reflect.Value) []platform.SecretRef {
 	var refs []platform.SecretRef

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,8 @@ const (
 	minFragmentBytes = 4
 	// minCutTextBytes is the length from which a text may have been cut to a limit, even if no mark shows that.
 	minCutTextBytes = 60
+	// minSecretPathBytes is the length below which the path of a URL holds no token, and may also be a file's.
+	minSecretPathBytes = 16
 )
 
 // A Set holds the credentials that a run knows, and removes them from text.
@@ -30,8 +33,21 @@ type Set struct {
 	matcher     *matcher // nil if the set has changed since it was last used
 }
 
-// Add adds a secret, along with its [Encodings].
+// Add adds a secret, along with its [Encodings]. Of a URL, such as a webhook's, it also adds the path with and without the
+// query, because HTTP clients and servers log these apart from the host.
 func (s *Set) Add(secret string) {
+	s.add(secret)
+
+	if address, err := url.Parse(secret); err == nil && address.Host != "" {
+		for _, part := range []string{address.RequestURI(), address.EscapedPath()} {
+			if len(part) >= minSecretPathBytes {
+				s.add(part)
+			}
+		}
+	}
+}
+
+func (s *Set) add(secret string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -22,6 +22,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/site"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -33,6 +34,8 @@ type Config struct {
 	// Notes are warnings about values that were accepted but may not be what the user meant.
 	Notes []string
 
+	// local holds the values of the localSettings.
+	local checks.Settings
 	// untrustedOwnerByKey maps the key of a setting to the ID of the user who owns the file that set it. The map holds
 	// only the settings from the files of untrusted users.
 	untrustedOwnerByKey map[string]string
@@ -46,10 +49,11 @@ func (c Config) Scope() checks.Scope {
 	return checks.Scope{Settings: c.Settings, Notes: c.Notes}
 }
 
-// ApplyTo replaces the settings and notes of scope with those of the configuration.
+// ApplyTo replaces the settings and notes of scope with those of the configuration, and names its secrets for masking.
 func (c Config) ApplyTo(scope *checks.Scope) {
 	scope.Settings = c.Settings
 	scope.Notes = c.Notes
+	secrets.Configured.Set(&scope.Inputs, c.AllSecretRefs())
 }
 
 // SetFromFlags replaces a setting with a value from the command line. Its paths start at the current directory, and the
@@ -77,10 +81,12 @@ func Load(suite checks.Suite, paths ...string) (Config, error) {
 // Parse returns the configuration that the files define. If several files, or several YAML documents in one file,
 // set the same key, the last one wins.
 //
-// The localSettings are validated and then dropped, so that they cannot reach a probe, another node or an output.
+// The localSettings are kept out of Settings, so that they cannot reach a probe, another node or an output.
 func Parse(suite checks.Suite, files []File) (Config, error) {
 	merged, err := parseFiles(newSchema(suite), files)
+	merged.local = checks.Settings{}
 	for _, setting := range localSettings {
+		merged.local[setting.Name()] = merged.Settings[setting.Name()]
 		delete(merged.Settings, setting.Name())
 	}
 	return merged, err

@@ -45,14 +45,19 @@ func (c Config) ReadSecret(ref platform.SecretRef) (string, error) {
 func (c Config) untrustedUsersOfSecret(ref platform.SecretRef) []string {
 	var owners []string
 	for key, owner := range c.untrustedOwnerByKey {
-		if slices.Contains(secrets.FindRefs(c.Settings[key]), ref) {
+		if slices.Contains(secrets.FindRefs(c.Settings[key], c.local[key]), ref) {
 			owners = append(owners, owner)
 		}
 	}
 	return slices.Sorted(slices.Values(owners))
 }
 
-// SecretRefs returns the references to all secrets that the settings name.
+// SecretRefs returns the references to the secrets that the checks may use.
 func (c Config) SecretRefs() []platform.SecretRef {
 	return secrets.FindRefs(c.Settings)
+}
+
+// AllSecretRefs is like [Config.SecretRefs], but includes the secrets of the alerts, which must stay on this machine.
+func (c Config) AllSecretRefs() []platform.SecretRef {
+	return secrets.FindRefs(c.Settings, c.local)
 }

@@ -91,20 +91,7 @@ func (r *Request) Narrow(suite checks.Suite, selection runner.Selection, scopes 
 // RedactReply removes all secrets of the request from a node's observations, and reports whether it changed any.
 // A log on the node may quote a secret that the node was not sent.
 func (r *Request) RedactReply(node *runner.Node) bool {
-	var known secrets.Set
-	for _, secret := range r.Secrets {
-		known.Add(string(secret.Value))
-	}
-
-	var names []string
-	for _, observation := range node.Observations {
-		names = append(names, observation.Target.Name, observation.Target.Node, observation.Target.Address)
-	}
-	known.KeepNames(names)
-
 	original := slices.Clone(node.Observations)
-	for i := range node.Observations {
-		redact.Observation(&node.Observations[i], &known)
-	}
+	redact.Secrets(node.Observations, xslices.Map(r.Secrets, func(secret ResolvedSecret) string { return string(secret.Value) }))
 	return !reflect.DeepEqual(original, node.Observations)
 }

@@ -140,6 +140,7 @@ func Observe(
 		nodes[0].Run.Interrupted = true
 	}
 
+	records.MaskSecrets(nodes, loaded) // The request has only those of the checks.
 	record, err := merger.Merge(nodes)
 	if err != nil {
 		return runner.MergedRun{}, err

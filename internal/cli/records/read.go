@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/secrets/redact"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -59,6 +60,12 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 		}
 	}
 
+	loaded, err := config.Load(env.Suite, opts.ConfigPaths...)
+	if err != nil {
+		return runner.MergedRun{}, err
+	}
+	MaskSecrets(nodes, loaded)
+
 	record, err := NewMerger(opts.Pseudonymise).Merge(attachListenerResults(nodes))
 	if err != nil {
 		return runner.MergedRun{}, err
@@ -68,16 +75,30 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 		record.Partial = true
 	}
 
-	loaded, err := config.Load(env.Suite, opts.ConfigPaths...)
-	if err != nil {
-		return runner.MergedRun{}, err
-	}
 	maps.Copy(loaded.Settings, opts.FlagSettings)
 	loaded.ApplyTo(&record.Scope)
 	record.Observations = soleserver.ApplyScenario(&record.Scope, record.Observations)
 
 	record.NoteIncompatibilities(env.Suite, env.Version)
 	return record, nil
+}
+
+// MaskSecrets removes the secrets of the configuration from the observations of nodes that did not know them.
+func MaskSecrets(nodes []runner.Node, loaded config.Config) {
+	var values []string
+	for _, ref := range loaded.AllSecretRefs() {
+		// The machine that judges need not have the secrets.
+		if value, err := loaded.ReadSecret(ref); err == nil {
+			values = append(values, value)
+		}
+	}
+	if len(values) == 0 {
+		return
+	}
+
+	for _, node := range nodes {
+		redact.Secrets(node.Observations, values)
+	}
 }
 
 // checkFileCount returns an error if the paths are the files of too many nodes. The additional files that

@@ -38,6 +38,24 @@ func Observation(observation *checks.Observation, known *secrets.Set) {
 	})
 }
 
+// Secrets applies [Observation] to the observations of a node that did not know the secret values.
+func Secrets(observations []checks.Observation, values []string) {
+	var known secrets.Set
+	for _, value := range values {
+		known.Add(value)
+	}
+
+	var names []string
+	for _, observation := range observations {
+		names = append(names, observation.Target.Name, observation.Target.Node, observation.Target.Address)
+	}
+	known.KeepNames(names)
+
+	for i := range observations {
+		Observation(&observations[i], &known)
+	}
+}
+
 // RewriteObservationStrings applies rewrite to every string in the observation's data, and to the text of its probe
 // error. It does not modify memory that copies of the observation share.
 func RewriteObservationStrings(observation *checks.Observation, rewrite func(key, text string) string) {
