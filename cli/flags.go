@@ -129,7 +129,7 @@ func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Opti
 			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; requires --changes)`)
 	setFlagChoices(cmd, "fail-on", reporting.FailOnLevels...)
 	flags.StringVar(&opts.BundlePath, "bundle", "",
-		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
+		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support. It has pseudonyms for account names")
 	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
 		fmt.Sprintf("List every passed result. By default, the terminal merges similar results, "+

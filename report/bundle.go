@@ -16,6 +16,9 @@ import (
 
 // WriteBundle writes a support bundle as a compressed tar archive. Its one directory holds the report as text and
 // as JSON, each node's observations in the format that "carbonio-check judge" reads, and their checksums.
+//
+// A bundle is meant for strangers, so it has pseudonyms and no error lines. The report gets them as it is written, which
+// keeps the verdict that the user has seen, and also covers the names in the configuration.
 func WriteBundle(w io.Writer, report Report, runs []runner.Node) error {
 	compressor := gzip.NewWriter(w)
 	bundle := bundleWriter{
@@ -24,19 +27,25 @@ func WriteBundle(w io.Writer, report Report, runs []runner.Node) error {
 		modTime: report.Run.Started,
 	}
 
-	bundle.addFile("report.txt", func(w io.Writer) error {
-		return WriteTerminal(w, report, terminal.Terminal{Width: maxPageWidth, Verbose: true})
-	})
-	bundle.addFile("report.json", func(w io.Writer) error { return WriteJSON(w, report) })
+	pseudonyms := runner.NewPseudonyms()
+	report = report.withoutErrorLines()
+
+	var text, document bytes.Buffer
+	bundle.firstErr = errors.Join(
+		WriteTerminal(&text, report, terminal.Terminal{Width: maxPageWidth, Verbose: true}),
+		WriteJSON(&document, report),
+	)
+	bundle.addFile("report.txt", []byte(pseudonyms.InText(text.String())))
+	bundle.addFile("report.json", pseudonyms.InJSON(document.Bytes()))
+
 	for _, run := range runs {
-		bundle.addFile("observations-"+run.Name()+".json", func(w io.Writer) error {
-			return runner.WriteObservations(w, run)
-		})
+		var observations bytes.Buffer
+		if err := runner.WriteObservations(&observations, pseudonyms.InNode(run)); err != nil {
+			return err
+		}
+		bundle.addFile("observations-"+run.Name()+".json", observations.Bytes())
 	}
-	bundle.addFile("SHA256SUMS", func(w io.Writer) error {
-		_, err := w.Write(bundle.checksums.Bytes())
-		return err
-	})
+	bundle.addFile("SHA256SUMS", bundle.checksums.Bytes())
 
 	return errors.Join(bundle.firstErr, bundle.archive.Close(), compressor.Close())
 }
@@ -50,21 +59,15 @@ type bundleWriter struct {
 	firstErr  error
 }
 
-// addFile adds a file with the output of writeContent. It buffers the output, because tar needs the size first.
-func (b *bundleWriter) addFile(name string, writeContent func(io.Writer) error) {
+func (b *bundleWriter) addFile(name string, content []byte) {
 	if b.firstErr != nil {
 		return
 	}
+	fmt.Fprintf(&b.checksums, "%x  %s\n", sha256.Sum256(content), name)
 
-	var content bytes.Buffer
-	if b.firstErr = writeContent(&content); b.firstErr != nil {
-		return
-	}
-	fmt.Fprintf(&b.checksums, "%x  %s\n", sha256.Sum256(content.Bytes()), name)
-
-	header := &tar.Header{Name: b.dir + "/" + name, Mode: 0o600, Size: int64(content.Len()), ModTime: b.modTime}
+	header := &tar.Header{Name: b.dir + "/" + name, Mode: 0o600, Size: int64(len(content)), ModTime: b.modTime}
 	if b.firstErr = b.archive.WriteHeader(header); b.firstErr != nil {
 		return
 	}
-	_, b.firstErr = b.archive.Write(content.Bytes())
+	_, b.firstErr = b.archive.Write(content)
 }

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/x/xslices"
 )
 
 // errorLinesRow returns the row with the entry's own error lines. It returns false if there are none.
@@ -41,4 +43,14 @@ func (r Result) isOfProgramOf(head *Result) bool {
 		return slices.Contains(head.units, r.units[0])
 	}
 	return len(head.units) == 0 && r.Subject() == head.Subject()
+}
+
+// withoutErrorLines returns the report as [Options.HideErrorLines] would have made it.
+func (r Report) withoutErrorLines() Report {
+	r.Findings = slices.Clone(r.Findings)
+	for result := range xslices.Pointers(r.Findings) {
+		result.errorLines = nil
+	}
+	r.cache = &overviewCache{}
+	return r
 }

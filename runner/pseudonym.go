@@ -1,65 +1,98 @@
 package runner
 
 import (
+	"bytes"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"slices"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/read/errorlines"
-	"carbonio-check/internal/x/lazyregexp"
-
 	"carbonio-check/internal/secrets/redact"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
-// accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
-var accountNamePattern = lazyregexp.New(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
+// accountPattern matches a mail address, or the start of the DN of an LDAP account. Its first or second group is the user.
+var accountPattern = lazyregexp.New(
+	`([\pL\pN_][\pL\pN_.%+'-]*)@[\pL\pN_-]+(?:\.[\pL\pN_-]+)+(?::\d+)?|\buid=([^,"\s]+),(?:ou|dc|o|cn)=\w+`)
 
-// Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym. The error lines of
-// programs are left blank, because they may name a person in any form.
-// The same name and key always give the same pseudonym. System users of the nodes, such as
-// root@svc1.example.com, keep their names.
-func (n Node) Pseudonymised(key []byte) Node {
-	replaceAccount := func(account string) string {
-		if uid, ok := strings.CutPrefix(account, "uid="); ok {
-			return "uid=" + pseudonymFor(uid, key)
-		}
+// impersonalPattern matches those matches of accountPattern that name no person, and that a judge or a fix may need.
+var impersonalPattern = lazyregexp.New(strings.Join([]string{
+	`^(root|zextras|postmaster)@`,
+	`,cn=(admins|appaccts)$`,          // Carbonio's own LDAP logins
+	`\.(service|socket|timer|slice)$`, // a systemd unit, such as postgresql@16-main.service
+	`^\d+@.+:\d+$`,                    // a voter of Kafka's controller quorum
+	`^(uid=)?user-[0-9a-f]{10}[@,]`,   // a pseudonym
+}, "|"))
 
-		user, domain, _ := strings.Cut(account, "@")
-		if hasNode(n.Scope.Topology, domain) {
-			return account
-		}
-		return pseudonymFor(user, key) + "@" + domain
-	}
-	replaceAccounts := func(jsonKey, text string) string {
-		if jsonKey == errorlines.JSONKey {
-			return ""
-		}
-		if !strings.ContainsAny(text, "@=") {
-			return text
-		}
-		return accountNamePattern.ReplaceAllStringFunc(text, replaceAccount)
-	}
-
-	n.Observations = slices.Clone(n.Observations)
-	for i := range n.Observations {
-		observation := &n.Observations[i]
-		redact.RewriteObservationStrings(observation, replaceAccounts)
-		observation.Target.Ask = redact.MapJSONStrings(observation.Target.Ask, replaceAccounts)
-	}
-
-	settings := make(map[string]json.RawMessage, len(n.Settings))
-	for name, value := range n.Settings {
-		settings[name] = redact.MapJSONStrings(value, replaceAccounts)
-	}
-	n.Settings = settings
-	return n
+// Pseudonyms replace account names. One value always gives an account the same pseudonym.
+type Pseudonyms struct {
+	key string
 }
 
-func pseudonymFor(user string, key []byte) string {
-	mac := hmac.New(sha256.New, key)
+// NewPseudonyms returns pseudonyms that differ from all others, so that nobody can test a guessed name.
+func NewPseudonyms() Pseudonyms { return Pseudonyms{key: rand.Text()} }
+
+// InText returns the text with a pseudonym for each account name.
+func (p Pseudonyms) InText(text string) string {
+	if !strings.Contains(text, "@") && !strings.Contains(text, "uid=") {
+		return text
+	}
+
+	return accountPattern.ReplaceAllStringFunc(text, func(account string) string {
+		if impersonalPattern.MatchString(account) {
+			return account
+		}
+
+		groups := accountPattern.FindStringSubmatch(account)
+		if uid := groups[2]; uid != "" {
+			return "uid=" + p.forUser(uid) + strings.TrimPrefix(account, "uid="+uid)
+		}
+		return p.forUser(groups[1]) + strings.TrimPrefix(account, groups[1])
+	})
+}
+
+// InJSON is like [Pseudonyms.InText] for each string of a JSON document. It blanks the error lines of programs, because
+// they may name a person in any form.
+func (p Pseudonyms) InJSON(document []byte) []byte {
+	return redact.MapJSONStrings(document, func(key, text string) string {
+		if key == errorlines.JSONKey {
+			return ""
+		}
+		return p.InText(text)
+	})
+}
+
+// InNode returns a copy of the node with [Pseudonyms.InJSON] applied to all that its observations file holds.
+func (p Pseudonyms) InNode(node Node) Node {
+	node.Scope.Topology = pseudonymise(p, node.Scope.Topology)
+	node.Planned = pseudonymise(p, node.Planned)
+	node.Settings = pseudonymise(p, node.Settings)
+	node.Observations = xslices.Map(node.Observations, func(observation checks.Observation) checks.Observation {
+		return pseudonymise(p, observation)
+	})
+	return node
+}
+
+// pseudonymise returns a part of an observations file with pseudonyms. If it cannot be encoded, the result is empty.
+func pseudonymise[T any](p Pseudonyms, part T) T {
+	encoded, err := json.Marshal(part)
+	replaced := p.InJSON(encoded)
+	if err == nil && bytes.Equal(encoded, replaced) {
+		return part
+	}
+
+	var decoded T
+	_ = json.Unmarshal(replaced, &decoded)
+	return decoded
+}
+
+func (p Pseudonyms) forUser(user string) string {
+	mac := hmac.New(sha256.New, []byte(p.key))
 	mac.Write([]byte(strings.ToLower(user)))
 	return "user-" + hex.EncodeToString(mac.Sum(nil)[:5])
 }

@@ -63,5 +63,5 @@ body:
     attributes:
       label: Support bundle
       description: >-
-        Add `--bundle report.tar.gz --pseudonymise` to the command, and attach the file. It lets us reproduce the result without
+        Add `--bundle report.tar.gz` to the command, and attach the file. It lets us reproduce the result without
         access to your server. If the program hangs, attach the output of `--debug` instead.

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"crypto/rand"
 	"fmt"
 
 	"carbonio-check/checks"
@@ -13,8 +12,8 @@ import (
 // A Merger merges the observations of several nodes into one run.
 // The zero value does not replace account names with pseudonyms.
 type Merger struct {
-	// pseudonymKey is the key from which pseudonyms are derived. It is nil if names are kept.
-	pseudonymKey []byte
+	// pseudonyms is nil if names are kept.
+	pseudonyms *runner.Pseudonyms
 }
 
 // NewMerger returns a Merger. If pseudonymise is true, the Merger replaces account names with pseudonyms. One Merger
@@ -23,14 +22,14 @@ func NewMerger(pseudonymise bool) Merger {
 	if !pseudonymise {
 		return Merger{}
 	}
-	return Merger{pseudonymKey: []byte(rand.Text())}
+	return Merger{pseudonyms: new(runner.NewPseudonyms())}
 }
 
 // Merge returns the observations of the nodes as one run. It may overwrite the elements of nodes.
 func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
-	if m.pseudonymKey != nil {
+	if m.pseudonyms != nil {
 		for i, node := range nodes {
-			nodes[i] = node.Pseudonymised(m.pseudonymKey)
+			nodes[i] = m.pseudonyms.InNode(node)
 		}
 	}
 

@@ -1,7 +1,6 @@
 package reporting
 
 import (
-	"bytes"
 	"compress/gzip"
 	"io"
 	"os"
@@ -84,27 +83,4 @@ func TestMailReportHidesErrorLines(t *testing.T) {
 
 	t.Setenv(hideErrorLinesVariable, strings.TrimSpace(string(value)))
 	assert.NotContains(t, publishFailedUnit(t, Options{}), loggedError)
-}
-
-func TestHiddenErrorLinesAreNotInTheBundle(t *testing.T) {
-	node := runner.Node{
-		Scope:        checks.Scope{Vantages: []checks.Vantage{{Node: "svc1"}}},
-		Observations: []checks.Observation{{Data: []byte(`{"error_lines":["` + loggedError + `"],"unit":"carbonio-tasks"}`)}},
-	}
-	publisher := Publisher{nodes: []runner.Node{node}}
-	result := report.New(report.RunInfo{Vantages: node.Scope.Vantages}, nil, runner.Judgement{}, report.Options{})
-
-	for _, hide := range []string{"1", ""} {
-		t.Setenv(hideErrorLinesVariable, hide)
-		var bundle bytes.Buffer
-		require.NoError(t, publisher.renderSupportBundle(&bundle, result))
-
-		decompressed, err := gzip.NewReader(&bundle)
-		require.NoError(t, err)
-		content, err := io.ReadAll(decompressed)
-		require.NoError(t, err)
-
-		assert.Contains(t, string(content), "carbonio-tasks")
-		assert.Equal(t, hide == "", strings.Contains(string(content), loggedError))
-	}
 }

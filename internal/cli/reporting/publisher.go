@@ -11,9 +11,6 @@ import (
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/judge/testaccount"
-	"carbonio-check/internal/read/errorlines"
-	"carbonio-check/internal/secrets/redact"
-	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -86,25 +83,7 @@ func (p *Publisher) openOutputs() error {
 }
 
 func (p *Publisher) renderSupportBundle(w io.Writer, result report.Report) error {
-	nodes := p.nodes
-	if p.opts.reportOptions().HideErrorLines {
-		nodes = xslices.Map(nodes, withoutErrorLines)
-	}
-	return report.WriteBundle(w, result, nodes)
-}
-
-// withoutErrorLines returns a copy of the node in which the error lines are blank, as they are after pseudonymisation.
-func withoutErrorLines(node runner.Node) runner.Node {
-	node.Observations = slices.Clone(node.Observations)
-	for i := range node.Observations {
-		redact.RewriteObservationStrings(&node.Observations[i], func(jsonKey, text string) string {
-			if jsonKey == errorlines.JSONKey {
-				return ""
-			}
-			return text
-		})
-	}
-	return node
+	return report.WriteBundle(w, result, p.nodes)
 }
 
 // beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and
