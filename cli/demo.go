@@ -3,8 +3,8 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,7 +14,9 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
+	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
 
@@ -22,8 +24,8 @@ import (
 // so only a server that is meant to be unresponsive takes this long.
 const demoProbeTimeout = 2 * time.Second
 
-// demoCaveat stands beside the verdict, where nobody who is shown only a part of the report can miss it.
-const demoCaveat = "this is a simulated report; no real server was checked"
+// errNoStateForSimulation keeps invented problems out of this machine's history.
+var errNoStateForSimulation = errors.New("simulated runs are not kept in " + defaultStateDir + ", so --changes needs --state DIR")
 
 // demoOptions are the flags of carbonio-check demo.
 type demoOptions struct {
@@ -65,6 +67,8 @@ run inside this process, so the demo contacts no other machine.`,
 	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
 	help.GroupFlags(flags, "Simulation")
 	addReportFlags(cmd, suite, &opts.report)
+	opts.report.StateDir = ""
+	flags.Lookup("state").Usage += ". There is no default, because the runs are simulated"
 	addDebugFlag(cmd)
 	return cmd
 }
@@ -73,6 +77,9 @@ run inside this process, so the demo contacts no other machine.`,
 func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error {
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
 		return app.UsageError{Err: err}
+	}
+	if opts.report.ChangesOnly && opts.report.StateDir == "" {
+		return app.UsageError{Err: errNoStateForSimulation}
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)
 	if err != nil {
@@ -100,10 +107,23 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 	if err != nil {
 		return err
 	}
-
+	if record, err = markAsSimulated(record, opts.report.Pseudonymise); err != nil {
+		return err
+	}
 	result := reporting.Build(env.Suite, record, nil, opts.report)
-	result.Run.Caveats = slices.Insert(result.Run.Caveats, 0, demoCaveat)
 
 	stopProgress()
 	return publisher.Publish(result, record.Nodes())
+}
+
+// markAsSimulated returns the run with a mark in the observations of each node, which stays with them in a bundle.
+func markAsSimulated(record runner.MergedRun, pseudonymise bool) (runner.MergedRun, error) {
+	nodes := record.Nodes()
+	for node := range xslices.Pointers(nodes) {
+		node.Run.Simulated = true
+	}
+
+	marked, err := records.NewMerger(pseudonymise).Merge(nodes)
+	marked.Scope.Settings = record.Scope.Settings
+	return marked, err
 }

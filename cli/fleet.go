@@ -48,6 +48,9 @@ are still checked.`,
 			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
 			reportOpts.Invocation = describeInvocation(cmd)
 			env := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
+			if err := rejectOutputOverInput(cmd, suite); err != nil {
+				return err
+			}
 			return checkFleet(cmd.Context(), env, opts, reportOpts, names)
 		},
 	}

@@ -31,6 +31,9 @@ For details on the bucket, the access keys and the requirements, run
 			if err := rejectSplitHostList(cmd, suite, opts.InventoryPaths); err != nil {
 				return err
 			}
+			if err := rejectOutputOverInput(cmd, suite); err != nil {
+				return err
+			}
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return fmt.Errorf("unexpected argument %s; options for ansible-playbook must follow --", args[0])
 			}

@@ -26,6 +26,8 @@ type judgeOptions struct {
 	read     records.ReadOptions
 	report   reporting.Options
 	deadline time.Duration
+	// hasOwnState is set if --state was typed.
+	hasOwnState bool
 }
 
 func newJudgeCommand(suite checks.Suite) *cobra.Command {
@@ -44,6 +46,9 @@ default thresholds apply unless you specify a configuration file with -c.`,
   carbonio-check judge -c stricter.yaml yesterday.json -o json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
+			if err := rejectOutputOverInput(cmd, suite, paths...); err != nil {
+				return err
+			}
 			if os.Getenv("GOMEMLIMIT") == "" {
 				debug.SetMemoryLimit(judgeMemoryLimit)
 			}
@@ -51,6 +56,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 			opts.report.Invocation.Program = repeatProgram()
 			opts.report.Invocation.IsUnderSudo = isUnderSudo()
 			opts.read.Pseudonymise = opts.report.Pseudonymise
+			opts.hasOwnState = cmd.Flags().Changed("state")
 			return judgeFiles(cmd.Context(), newCommandEnv(cmd, suite), opts, paths)
 		},
 	}
@@ -102,6 +108,9 @@ func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []str
 	case err := <-finished:
 		if err != nil {
 			return err
+		}
+		if record.Run.Simulated && opts.report.ChangesOnly && !opts.hasOwnState {
+			return app.UsageError{Err: errNoStateForSimulation}
 		}
 		return publisher.Publish(result, record.Nodes())
 

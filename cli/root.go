@@ -74,6 +74,9 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 			opts.probes, names = observe.ExpandOutages(opts.probes, names)
 			opts.report.Invocation = describeInvocation(cmd)
 			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
+			if err := rejectOutputOverInput(cmd, suite); err != nil {
+				return err
+			}
 			return checkThisNode(cmd.Context(), env, opts, names)
 		},
 	}

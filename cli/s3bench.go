@@ -50,6 +50,10 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 		Example: s3benchExamples,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := rejectOutputOverInput(cmd, suite); err != nil {
+				return err
+			}
+
 			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
 			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
 			opts.Quick = !cmd.Flags().Changed("duration") && !cmd.Flags().Changed("bytes")

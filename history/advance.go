@@ -27,6 +27,7 @@ func (r Run) Advance(current report.Report, rules news.Rules) (Run, []report.Cha
 		Measured: collectMeasurements(current),
 
 		OnlyOutages: rules.Kind == runkind.Outages,
+		Simulated:   current.Run.Simulated,
 	}
 
 	c := comparison{

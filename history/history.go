@@ -47,6 +47,8 @@ type Run struct {
 	Vanished []string `json:"vanished,omitempty"`
 	// OnlyOutages is set for a run of "outages". Release 0.6.0 did not store it.
 	OnlyOutages bool `json:"only_outages,omitempty"`
+	// Simulated is set for a run of the demo. It is never compared with a real one.
+	Simulated bool `json:"simulated,omitempty"`
 
 	// Told is the start time of the last run whose changes were shown to the user.
 	Told time.Time `json:"told"`

@@ -212,6 +212,7 @@ func decodeRunSummary(input io.Reader) (Run, error) {
 		"found":    &run.Found,
 
 		"only_outages": &run.OnlyOutages,
+		"simulated":    &run.Simulated,
 	}
 
 	decoder := json.NewDecoder(input)

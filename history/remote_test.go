@@ -93,6 +93,21 @@ func TestJobsShareAStore(t *testing.T) {
 	}
 }
 
+func TestASimulatedRunNeitherEndsNorRenewsARealProblem(t *testing.T) {
+	store := openEmptyStore(t)
+	assert.Equal(t, isNew, job{}.run(t, store, (*Store).Save, checks.Fail))
+
+	simulated := job{}.report(checks.Pass)
+	simulated.Run.Simulated = true
+	last, _, err := store.LastComparableRun(simulated, "")
+	require.NoError(t, err)
+	next, changes := last.Advance(simulated, usualRules)
+	assert.Empty(t, changes)
+	require.NoError(t, store.Save(next))
+
+	assert.Empty(t, job{}.run(t, store, (*Store).Save, checks.Fail))
+}
+
 func TestAClusterKeepsItsRecordWhenItsJobChanges(t *testing.T) {
 	store := openEmptyStore(t)
 	grown := job{remote.Targets{"kafka": {"a", "c"}}}

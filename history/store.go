@@ -181,6 +181,8 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 
 		switch {
 		case err != nil:
+		case run.Simulated != current.Run.Simulated:
+			continue
 		case run.isRemote() != isRemote, run.Targets != nil && !run.Targets.Match(current.Run.Targets):
 			continue
 		case !run.sharesNodeWith(current, renames):

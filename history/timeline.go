@@ -47,7 +47,7 @@ func newTimeline(runs []Run, values []followedValue, isVerbose bool) timeline.Ti
 		inStrip = xslices.Filter(runs, func(run Run) bool { return !run.Started.Before(firstDayOfStrip(runs)) })
 	}
 
-	sentences := []string{countFailures(past, countOutages(inStrip)), describeGaps(past), describeWorseValues(values)}
+	sentences := []string{countFailures(past, countOutages(inStrip)), describeGaps(past), describeWorseValues(values), countSimulated(runs)}
 	past.Conclusion = slices.DeleteFunc(sentences, func(sentence string) bool { return sentence == "" })
 	return past
 }
@@ -104,6 +104,9 @@ func (r Run) toLine() timeline.Line {
 		line.Result = "degraded"
 	case r.OnlyOutages && line.Result == "passed":
 		line.Result = "no outage"
+	}
+	if r.Simulated {
+		line.Result += " (simulated)"
 	}
 
 	if len(line.Problems) == 0 {
@@ -185,6 +188,15 @@ func describeGaps(past timeline.Timeline) string {
 		return ""
 	}
 	return "Nothing was checked on " + english.ListUpTo(xslices.Map(gaps, func(mark timeline.Mark) string { return mark.Date }), maxNamedGaps) + "."
+}
+
+// countSimulated returns a sentence on the runs of the demo, or "".
+func countSimulated(runs []Run) string {
+	count := len(xslices.Filter(runs, func(run Run) bool { return run.Simulated }))
+	if count == 0 {
+		return ""
+	}
+	return "This history includes " + english.Count(count, "simulated run") + " of the demo."
 }
 
 func describeWorseValues(values []followedValue) string {

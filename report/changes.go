@@ -4,6 +4,7 @@ package report
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -36,6 +37,10 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 			listWithAnd(nodesBefore, maxNodeNamesInError), listWithAnd(nodesAfter, maxNodeNamesInError))
 	}
 
+	if before.Run.Simulated != after.Run.Simulated {
+		return false, errors.New("cannot compare a simulated report with a real one")
+	}
+
 	changes := compareReports(before, after, renames)
 	worse = len(changesOfKind(changes, ChangeNew)) > 0
 	if err := WriteChanges(w, after, before.Run.Started, changes, term); err != nil || len(changes) == 0 || after.Verdict != "" {
@@ -51,6 +56,9 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 	ending := terminal.NewCanvas(term)
 	ending.WriteNewline()
 	ending.WriteParagraph(0, 2, answer)
+	if after.Run.Simulated {
+		ending.WriteParagraph(2, 2, dimSpan(simulatedCaveat))
+	}
 	_, err = w.Write(ending.Bytes())
 	return worse, err
 }

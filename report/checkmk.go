@@ -29,7 +29,7 @@ func WriteCheckmk(w io.Writer, report Report) error {
 	}
 
 	output.WriteString("<<<local:sep(0)>>>\n")
-	writeService(report.NagiosExitCode(), "Carbonio", verdictHeadline(report)+": "+describeCounts(report))
+	writeService(report.NagiosExitCode(), "Carbonio", describeVerdictForMonitor(report))
 
 	// Which services a run of only some checks knows about depends on what it finds, so such a run writes none.
 	if len(report.Run.Asked) == 0 {

@@ -36,7 +36,7 @@ var nagiosStateNames = [...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 // WriteNagios writes one status line for Nagios or Icinga, with the state, the worst problems and performance data.
 // It leaves out the evidence, because many people can read a monitoring system.
 func WriteNagios(w io.Writer, report Report) error {
-	parts := []string{verdictHeadline(report) + ": " + describeCounts(report)}
+	parts := []string{describeVerdictForMonitor(report)}
 	for _, service := range report.Services {
 		if service.State == userservice.Broken || service.State == userservice.Degraded {
 			parts = append(parts, service.Title()+" "+service.StateWords())
@@ -53,6 +53,15 @@ func WriteNagios(w io.Writer, report Report) error {
 		summary.Causes, summary.Fail, summary.Warn, summary.Unknown, summary.Pass,
 		max(report.Run.Duration, 0).Seconds(), formatServicePerformanceData(report.Services))
 	return err
+}
+
+// describeVerdictForMonitor returns a text such as "NOT READY: 1 problem".
+func describeVerdictForMonitor(report Report) string {
+	text := verdictHeadline(report) + ": " + describeCounts(report)
+	if report.Run.Simulated {
+		text += "; " + simulatedCaveat
+	}
+	return text
 }
 
 // formatServicePerformanceData returns a value for each service, such as " incoming_mail=0". The value is the rank of

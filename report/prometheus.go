@@ -44,6 +44,9 @@ func (w *prometheusWriter) declareGauge(name, help string) {
 
 func (w *prometheusWriter) writeRunMetrics(report Report) {
 	run := report.Run
+	if run.Simulated {
+		fmt.Fprintln(w, "#", simulatedCaveat)
+	}
 
 	w.declareGauge("info", "The version of carbonio-check and the release of Carbonio that it judged by.")
 	fmt.Fprintf(w, "carbonio_check_info{version=%s,release=%s} 1\n", quoteLabel(run.Tool), quoteLabel(run.Release))

@@ -20,6 +20,9 @@ import (
 // Schema identifies the JSON format of a report, which docs/report.schema.json describes.
 const Schema = "carbonio-check/report/v2"
 
+// simulatedCaveat stands beside the verdict, where nobody who is shown only a part of the report can miss it.
+const simulatedCaveat = "this is a simulated report; no real server was checked"
+
 // A Report holds everything that the output formats present.
 type Report struct {
 	Schema   string          `json:"schema"`
@@ -69,6 +72,7 @@ type RunInfo struct {
 	Started     time.Time        `json:"started"`
 	Duration    time.Duration    `json:"duration_ns"`
 	Interrupted bool             `json:"interrupted"`
+	Simulated   bool             `json:"simulated,omitempty"` // the data comes from the demo
 	Nodes       int              `json:"nodes"`               // the number of nodes in the platform
 	Release     string           `json:"release"`             // the Carbonio release that most nodes have
 	Upgrade     string           `json:"upgrade,omitempty"`   // the target release, if the verdict is about an upgrade
@@ -138,6 +142,9 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	run.Premises = collectPremises(judgement.Findings)
 	run.Notes = appendNotes(run.Notes, judgement.Findings)
 	run = run.withUncheckedSubjects(judgement.Unchecked)
+	if run.Simulated {
+		run.Caveats = slices.Concat([]string{simulatedCaveat}, run.Caveats)
+	}
 
 	report := Report{
 		Schema:     Schema,

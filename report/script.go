@@ -88,6 +88,9 @@ func addManualPart(fixes *script.Script, problem string, remedies []dividedRemed
 // describeFixes returns the sentences that introduce a generated file.
 func (r RunInfo) describeFixes() string {
 	text := fmt.Sprintf("Fixes for what carbonio-check %s found on %s.", r.Tool, r.Started.UTC().Format("2006-01-02 at 15:04 UTC"))
+	if r.Simulated {
+		text += "\nThat run was simulated, so these fixes are not meant for a real server."
+	}
 	if r.Interrupted {
 		text += "\nThat run was interrupted, so there may be more to fix."
 	}

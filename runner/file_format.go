@@ -74,6 +74,7 @@ type RunInfo struct {
 	Started     time.Time     `json:"started"`
 	Took        time.Duration `json:"took"` // the run's duration, in nanoseconds
 	Interrupted bool          `json:"interrupted,omitempty"`
+	Simulated   bool          `json:"simulated,omitempty"` // the run is one of the demo
 }
 
 // A Node holds everything that one node observed in one run. It is the content of an observations file.

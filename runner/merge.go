@@ -203,6 +203,7 @@ func mergeRunInfo(runs []Node) RunInfo {
 	var latestEnd time.Time
 	for _, run := range runs {
 		merged.Interrupted = merged.Interrupted || run.Run.Interrupted
+		merged.Simulated = merged.Simulated || run.Run.Simulated
 		if run.Run.Started.Before(merged.Started) {
 			merged.Started = run.Run.Started
 		}

@@ -71,6 +71,7 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 		Started:     record.Run.Started,
 		Duration:    record.Run.Took,
 		Interrupted: record.Run.Interrupted,
+		Simulated:   record.Run.Simulated,
 		Release:     scope.Release.String(),
 		Assumed:     scope.Topology.DescribeAssumption(),
 		Scenario:    scope.Scenario(),

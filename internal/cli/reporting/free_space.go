@@ -22,7 +22,7 @@ func addEarlierFreeSpace(record *runner.MergedRun, opts Options) {
 
 	samples := map[growth.Filesystem][]growth.Sample{}
 	for _, run := range runs {
-		if len(run.Measured) == 0 || run.OnlyOutages {
+		if len(run.Measured) == 0 || run.OnlyOutages || run.Simulated != record.Run.Simulated {
 			continue
 		}
 

@@ -1,0 +1,92 @@
+package cli
+
+// This file keeps an output from replacing a file that the run reads.
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// inputFlagNames are the flags that name a file to read.
+var inputFlagNames = []string{"config", "inventory", "password-file", "ca-file", "access-key-file", "secret-key-file"}
+
+// rejectOutputOverInput returns a usage error if an output of cmd is one of its inputs, also under another name.
+// inputArgs are those of its arguments that name files. Call it once --config holds the files that apply.
+func rejectOutputOverInput(cmd *cobra.Command, suite checks.Suite, inputArgs ...string) error {
+	replaced := xslices.Filter(listOutputs(cmd), func(path string) bool {
+		info, err := os.Stat(path)
+		return err == nil && info.Mode().IsRegular()
+	})
+	if len(replaced) == 0 {
+		return nil
+	}
+
+	for _, input := range slices.Concat(inputArgs, listInputs(cmd, suite)) {
+		if input == "-" {
+			input = os.Stdin.Name()
+		}
+		for _, output := range replaced {
+			if isSameFile(input, output) {
+				return app.UsageError{Err: fmt.Errorf("%s is an input of this run, so choose another file for the output", output)}
+			}
+		}
+	}
+	return nil
+}
+
+func isSameFile(path, otherPath string) bool {
+	info, err := os.Stat(path)
+	other, otherErr := os.Stat(otherPath)
+	return err == nil && otherErr == nil && os.SameFile(info, other)
+}
+
+// listOutputs returns the files of --output and --bundle.
+func listOutputs(cmd *cobra.Command) []string {
+	paths := listFlagValues(cmd, "bundle")
+	specs, _ := cmd.Flags().GetStringArray("output")
+	for _, spec := range specs {
+		if _, path, hasPath := strings.Cut(spec, "="); hasPath {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// listInputs returns the files that the flags name, and those that the configuration and the inventory bring with them.
+// It ignores the errors in these files, because the run reports them.
+func listInputs(cmd *cobra.Command, suite checks.Suite) []string {
+	var paths []string
+	for _, name := range inputFlagNames {
+		paths = append(paths, listFlagValues(cmd, name)...)
+	}
+
+	if loaded, err := config.Load(suite, listFlagValues(cmd, "config")...); err == nil {
+		paths = append(paths, loaded.NamedFiles()...)
+	}
+
+	if sources := listFlagValues(cmd, "inventory"); len(sources) > 0 {
+		if inventory, err := platform.ReadInventory(sources...); err == nil {
+			varsFiles := xslices.Map(inventory.Beside, func(vars platform.VarsFile) string { return vars.File })
+			paths = slices.Concat(paths, []string{inventory.File}, inventory.Others, varsFiles)
+		}
+	}
+	return paths
+}
+
+// listFlagValues is [listValues] for a flag that cmd may lack.
+func listFlagValues(cmd *cobra.Command, name string) []string {
+	if flag := cmd.Flags().Lookup(name); flag != nil {
+		return listValues(flag)
+	}
+	return nil
+}
