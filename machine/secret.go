@@ -28,8 +28,15 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 	if secret == "" {
 		return "", fmt.Errorf("the environment variable %s is empty or not set", ref.Env)
 	}
+	if !isUTF8Text(secret) {
+		return "", fmt.Errorf("the environment variable %s is not UTF-8 text", ref.Env)
+	}
 	return secret, nil
 }
+
+// isUTF8Text reports whether a secret has no NUL byte, no invalid byte and no U+FFFD, which a decoder leaves in place of
+// one. Such a secret is not the one that was typed, and JSON would alter it on its way to a node.
+func isUTF8Text(secret string) bool { return !strings.ContainsAny(secret, "\x00\ufffd") }
 
 // readSecretFile returns the first line of a file, without invisible characters at its ends.
 // It refuses a file that every user may access, or for which verify returns an error.
@@ -79,12 +86,12 @@ func readFirstLine(path string, file *os.File) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	content = text.DecodeToUTF8(content)
-	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
-		return "", flaw.AsFileError(path)
+
+	firstLine, _, _ := strings.Cut(text.NormalizeNewlines(text.DecodeToUTF8(content)), "\n")
+	if !isUTF8Text(firstLine) {
+		return "", fmt.Errorf("the first line of %s is not UTF-8 text; save the file in UTF-8 encoding", path)
 	}
 
-	firstLine, _, _ := strings.Cut(text.NormalizeNewlines(content), "\n")
 	secret := strings.TrimFunc(firstLine, text.IsInvisible)
 	if secret == "" {
 		return "", fmt.Errorf("the first line of %s is empty", path)

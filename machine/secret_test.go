@@ -26,32 +26,38 @@ func TestSecret(t *testing.T) {
 	t.Setenv("S3_SECRET", "hunter2")
 	t.Setenv("S3_EMPTY", "")
 	t.Setenv("S3_CRLF", "\ufeffhunter2\r\n")
+	t.Setenv("S3_LATIN", "hunter\xe9")
 	t.Setenv("S3_SPACES", " hunter2 ")
 	for name, c := range map[string]struct {
 		ref   platform.SecretRef
 		want  string
 		fails string
 	}{
-		"variable":             {ref: platform.SecretRef{Env: "S3_SECRET"}, want: "hunter2"},
-		"variable with CRLF":   {ref: platform.SecretRef{Env: "S3_CRLF"}, want: "hunter2"},
-		"variable with spaces": {ref: platform.SecretRef{Env: "S3_SPACES"}, want: " hunter2 "},
-		"empty variable":       {ref: platform.SecretRef{Env: "S3_EMPTY"}, fails: "S3_EMPTY is empty or not set"},
-		"no variable":          {ref: platform.SecretRef{Env: "S3_NOT_THERE"}, fails: "S3_NOT_THERE is empty or not set"},
-		"first line":           {ref: platform.SecretRef{File: file("lines", "hunter2\r\nhunter3\n", 0o600)}, want: "hunter2"},
-		"Notepad":              {ref: platform.SecretRef{File: file("mark", "\ufeffhunter2\r\n", 0o600)}, want: "hunter2"},
-		"PowerShell":           {ref: platform.SecretRef{File: file("wide", "\xff\xfeh\x00u\x00\r\x00\n\x00", 0o600)}, want: "hu"},
-		"CR alone":             {ref: platform.SecretRef{File: file("cr", "hunter2\rhunter3", 0o600)}, want: "hunter2"},
-		"copied":               {ref: platform.SecretRef{File: file("copied", "hunter2\u200b\n", 0o600)}, want: "hunter2"},
-		"UTF-32":               {ref: platform.SecretRef{File: file("wider", "\xff\xfe\x00\x00h\x00\x00\x00", 0o600)}, fails: "has UTF-32 encoding"},
-		"group may read":       {ref: platform.SecretRef{File: file("group", "hunter2", 0o640)}, want: "hunter2"},
-		"all may read":         {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine; run chmod o= "},
-		"all may write":        {ref: platform.SecretRef{File: file("writable", "hunter2\n", 0o602)}, fails: "is accessible to every user"},
-		"empty line":           {ref: platform.SecretRef{File: file("empty", "\nhunter2\n", 0o600)}, fails: "is empty"},
-		"too large":            {ref: platform.SecretRef{File: file("large", strings.Repeat("hunter2", 1000), 0o600)}, fails: "larger than 4096 bytes"},
-		"no file":              {ref: platform.SecretRef{File: filepath.Join(dir, "missing")}, fails: "no such file"},
-		"a directory":          {ref: platform.SecretRef{File: dir}, fails: "not a regular file"},
-		"a FIFO":               {ref: platform.SecretRef{File: filepath.Join(dir, "fifo")}, fails: "not a regular file"},
-		"nothing":              {ref: platform.SecretRef{}, fails: "expected either env"},
+		"variable":                {ref: platform.SecretRef{Env: "S3_SECRET"}, want: "hunter2"},
+		"variable with CRLF":      {ref: platform.SecretRef{Env: "S3_CRLF"}, want: "hunter2"},
+		"variable with spaces":    {ref: platform.SecretRef{Env: "S3_SPACES"}, want: " hunter2 "},
+		"empty variable":          {ref: platform.SecretRef{Env: "S3_EMPTY"}, fails: "S3_EMPTY is empty or not set"},
+		"no variable":             {ref: platform.SecretRef{Env: "S3_NOT_THERE"}, fails: "S3_NOT_THERE is empty or not set"},
+		"first line":              {ref: platform.SecretRef{File: file("lines", "hunter2\r\nhunter3\n", 0o600)}, want: "hunter2"},
+		"Notepad":                 {ref: platform.SecretRef{File: file("mark", "\ufeffhunter2\r\n", 0o600)}, want: "hunter2"},
+		"PowerShell":              {ref: platform.SecretRef{File: file("wide", "\xff\xfeh\x00u\x00\r\x00\n\x00", 0o600)}, want: "hu"},
+		"CR alone":                {ref: platform.SecretRef{File: file("cr", "hunter2\rhunter3", 0o600)}, want: "hunter2"},
+		"copied":                  {ref: platform.SecretRef{File: file("copied", "hunter2\u200b\n", 0o600)}, want: "hunter2"},
+		"UTF-32":                  {ref: platform.SecretRef{File: file("wider", "\xff\xfe\x00\x00h\x00\x00\x00", 0o600)}, fails: "is not UTF-8 text"},
+		"UTF-16 without a mark":   {ref: platform.SecretRef{File: file("unmarked", "h\x00u\x00", 0o600)}, fails: "is not UTF-8 text"},
+		"damaged UTF-16":          {ref: platform.SecretRef{File: file("half", "\xff\xfeh\x00u", 0o600)}, fails: "is not UTF-8 text"},
+		"Latin-1":                 {ref: platform.SecretRef{File: file("latin", "hunter\xe9\n", 0o600)}, fails: "is not UTF-8 text"},
+		"Latin-1 in a later line": {ref: platform.SecretRef{File: file("note", "hunteré\n\xe9", 0o600)}, want: "hunteré"},
+		"variable in Latin-1":     {ref: platform.SecretRef{Env: "S3_LATIN"}, fails: "S3_LATIN is not UTF-8 text"},
+		"group may read":          {ref: platform.SecretRef{File: file("group", "hunter2", 0o640)}, want: "hunter2"},
+		"all may read":            {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine; run chmod o= "},
+		"all may write":           {ref: platform.SecretRef{File: file("writable", "hunter2\n", 0o602)}, fails: "is accessible to every user"},
+		"empty line":              {ref: platform.SecretRef{File: file("empty", "\nhunter2\n", 0o600)}, fails: "is empty"},
+		"too large":               {ref: platform.SecretRef{File: file("large", strings.Repeat("hunter2", 1000), 0o600)}, fails: "larger than 4096 bytes"},
+		"no file":                 {ref: platform.SecretRef{File: filepath.Join(dir, "missing")}, fails: "no such file"},
+		"a directory":             {ref: platform.SecretRef{File: dir}, fails: "not a regular file"},
+		"a FIFO":                  {ref: platform.SecretRef{File: filepath.Join(dir, "fifo")}, fails: "not a regular file"},
+		"nothing":                 {ref: platform.SecretRef{}, fails: "expected either env"},
 	} {
 		got, err := ReadSecret(c.ref)
 		require.Equal(t, c.want, got, name)

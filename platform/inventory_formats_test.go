@@ -21,7 +21,7 @@ func TestParseErrorsNameTheirCause(t *testing.T) {
 		vars + "@hunter2":            "inv:3: a value that begins with @, % or ` needs quotes",
 		vars + "=":                   "inv:3: = alone needs quotes",
 		vars + "2026-02-30":          "inv:3: the date does not exist",
-		vars + "caf\xe9":             "inv has a character that is not UTF-8 (Latin-1?) at line 3, column 11",
+		vars + "caf\xe9":             "inv has a character that is not UTF-8 at line 3, column 11",
 		"all:\n---\nb:":              "inv:2: a second YAML document",
 		"all:\n\t# c\n  hosts:":      "inv:2: the indentation contains a tab",
 		"all:\n```":                  "inv:2: the file contains a Markdown code fence",
@@ -69,6 +69,25 @@ func TestDirectoryWithINIFile(t *testing.T) {
 
 	_, err = ReadInventory("hosts.ini", "more")
 	assert.ErrorContains(t, err, "more has a byte order mark")
+}
+
+// Another odd character in the file must not take the place of the cause.
+func TestVarsFileThatIsNotUTF8(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("inv", []byte("[a]\nb\n"), 0o600))
+	require.NoError(t, os.Mkdir("group_vars", 0o700))
+
+	for content, want := range map[string]string{
+		"\xff\xfek\x00:\x00\r\x00\n\x00": "all.yml has UTF-16 encoding; to fix it, run: .* iconv -f UTF-16 ",
+		"k\x00:\x00\r\x00\n\x00":         "all.yml has a NUL byte at line 1, column 2; save the file",
+		"# caf\xe9\nk: “a”\n":            "all.yml has a character that is not UTF-8 at line 1, column 6; save the file",
+	} {
+		require.NoError(t, os.WriteFile("group_vars/all.yml", []byte(content), 0o600))
+		_, err := ReadInventory("inv")
+		if assert.Error(t, err) {
+			assert.Regexp(t, want, err.Error())
+		}
+	}
 }
 
 // Ansible skips one byte order mark, but treats a second one as indentation.

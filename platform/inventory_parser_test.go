@@ -133,7 +133,7 @@ func TestParseRefuses(t *testing.T) {
 		"...":                                  "inv:1: expected a hostname",
 		"a\u202eb.y.z":                         "an invisible character (U+202E) at line 1, column 2",
 		"a\x1b[2Jb.y.z":                        "a control character (U+001B) at line 1, column 2",
-		"\xff.y.z":                             "not UTF-8 (Latin-1?) at line 1",
+		"\xff.y.z":                             "not UTF-8 at line 1",
 		"[a]\nx.y.z:":                          "inv:2: expected a hostname, or host:port",
 		"x.y.z:0":                              "inv:1: expected a port between 1 and 65535",
 		"x.y.z:99999":                          "inv:1: expected a port between 1 and 65535",

@@ -35,9 +35,9 @@ type YAMLDocument struct {
 }
 
 // ParseYAMLDocuments returns the non-empty documents in the content of a YAML file, which must be UTF-8.
-// On a syntax error, it returns the preceding documents and an error that names the file and the line.
+// A syntax error in any of them is an error that names the file and the line.
 func ParseYAMLDocuments(file, content string) ([]YAMLDocument, error) {
-	if problem, _ := text.FindWrongEncodingOrBOM(content); problem.Encoding != "" {
+	if problem, found := text.FindInvalidUTF8(content); found {
 		return nil, problem.AsFileError(file)
 	}
 
@@ -50,7 +50,7 @@ func ParseYAMLDocuments(file, content string) ([]YAMLDocument, error) {
 			return documents, nil
 		}
 		if err != nil {
-			return documents, explainYAMLSyntaxError(file, content, err)
+			return nil, explainYAMLSyntaxError(file, content, err)
 		}
 
 		if len(document.Content) > 0 {

@@ -65,10 +65,6 @@ var yamlMistakesByErrorText = []struct {
 // explainYAMLSyntaxError returns an error from the YAML library in terms that the file's author can act on.
 // The result quotes nothing from the file, because the content may be a secret.
 func explainYAMLSyntaxError(file, content string, err error) error {
-	if problem, ok := text.FindInvalidUTF8(content); ok {
-		return problem.AsFileError(file)
-	}
-
 	lineNumber, message := DescribeYAMLError(err)
 	lines := strings.Split(text.NormalizeNewlines(content), "\n")
 	lineNumber = min(max(lineNumber, 1), len(lines))

@@ -199,6 +199,7 @@ func (p *fileParser) parseLine(line []byte) {
 	case len(p.oldFormatLines) > 0:
 		p.oldFormatLines = append(p.oldFormatLines, bytes.Clone(line))
 	case !p.isInSection():
+		p.rejectIfNotText(string(line))
 		p.rejectStrayLine()
 	case bytes.HasPrefix(line, []byte(`{"trailer":`)):
 		p.verifyTrailer(line)
@@ -330,6 +331,20 @@ func shareEqualParts(topology, previous platform.Topology) platform.Topology {
 		}
 	}
 	return topology
+}
+
+// rejectIfNotText records an error if the file starts with a line that is compressed, or is not UTF-8 text.
+func (p *fileParser) rejectIfNotText(line string) {
+	if !p.hasReadNothing() {
+		return
+	}
+
+	if err := textfile.RejectCompressed(p.fileName, line); err != nil {
+		p.fileErrors = append(p.fileErrors, err)
+	} else if problem, found := textfile.FindInvalidUTF8(line); found {
+		problem.Line = p.lineNumber
+		p.fileErrors = append(p.fileErrors, problem.AsFileError(p.fileName))
+	}
 }
 
 // rejectStrayLine handles a line that is not between a header and its trailer.

@@ -322,6 +322,16 @@ func TestBlanksDoNotMatter(t *testing.T) {
 	assert.Empty(t, readFile(t, text)[0].Fault)
 }
 
+func TestFileThatIsNotTextIsNamed(t *testing.T) {
+	for content, want := range map[string]string{
+		"{\x00}\x00\n\x00{\x00":  "f has a NUL byte at line 1, column 2; save the file in UTF-8 encoding, or retype that line",
+		"\x1f\x8b\x08\x00\n\xff": "f: the file is compressed; decompress it with gunzip first",
+	} {
+		_, err := new(Reader).Read("f", strings.NewReader(content))
+		assert.EqualError(t, err, want)
+	}
+}
+
 // A probe that is missing from the plan makes its check unknown. A planned probe without targets does not.
 func TestUnplannedProbeIsUnknown(t *testing.T) {
 	node := newNodeRun("n1")

@@ -234,9 +234,8 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 		finding = finding.Got("%s rejects the file: %s", config.Service, config.SyntaxError)
 	}
 
-	repair := checks.Fixf("Remove or replace the invalid characters in %s.", config.FlawedFile).
-		Automate(fix.RepairEncoding{Path: config.FlawedFile, Problem: config.Flaw})
-	return finding.WithRemedy(repair.Then(n.restartServiceRemedy()))
+	repair := fix.RepairEncoding{Path: config.FlawedFile, Problem: config.Flaw}
+	return finding.WithRemedy(repair.Advice().Automate(repair).Then(n.restartServiceRemedy()))
 }
 
 // judgeUnverifiedConfigLine returns a finding with the status unknown for a line of chrony.conf that may be invalid.

@@ -32,11 +32,11 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 		return resolversCheck.UnknownFromProbe(result, resolvConfPath)
 
 	case conf.Flaw != text.EncodingProblem{}:
+		repair := fix.RepairEncoding{Path: resolvConfPath, Problem: conf.Flaw}
 		report := chooseFailOrWarn(resolversCheck, conf.encodingHidesAllServers())
 		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
 			Got("DNS queries go to %s", english.List(conf.Servers)).
-			WithRemedy(checks.Fixf("Convert %s to plain UTF-8 text without the invalid characters.", resolvConfPath).
-				Do(fix.RepairEncoding{Path: resolvConfPath, Problem: conf.Flaw}))
+			WithRemedy(repair.Advice().Do(repair))
 
 	case len(conf.BadLines) > 0:
 		remedy := checks.Fixf("Correct the nameserver line. If the file is generated, make the change with %s.",

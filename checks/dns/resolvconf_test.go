@@ -43,7 +43,7 @@ func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 	}
 
 	messageTests := map[string]string{ // These cases check only the message, not the remedy.
-		"nameserver\xa010.0.0.1\n":                         "not UTF-8 (Latin-1?) at line 1, column 11",
+		"nameserver\xa010.0.0.1\n":                         "not UTF-8 at line 1, column 11",
 		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
 		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "DNS queries go to 10.0.0.1",
 	}

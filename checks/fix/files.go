@@ -84,12 +84,23 @@ func (a WriteFile) Automation() checks.Automation {
 }
 
 // RepairEncoding removes the odd characters of a file that was saved by a word processor or on Windows, or converts the
-// file to UTF-8.
+// file to UTF-8. It has no command if no byte order mark names the encoding of a file that is not UTF-8.
 type RepairEncoding struct {
 	Path    string
 	Problem text.EncodingProblem
 	// Key limits the replacement of quotation marks and dashes to the lines that contain it. It may be empty.
 	Key string
+}
+
+// Advice returns the sentence that precedes the action.
+func (a RepairEncoding) Advice() checks.Remedy {
+	switch {
+	case a.Problem.HasNamedEncoding():
+		return checks.Fixf("Convert %s from %s to UTF-8.", a.Path, a.Problem.Encoding)
+	case a.Problem.IsNotUTF8():
+		return checks.Fixf("Save %s as UTF-8 in an editor, or retype that line.", a.Path)
+	}
+	return checks.Fixf("Remove or replace the unexpected characters in %s.", a.Path)
 }
 
 // Writes implements [checks.FileAction].
@@ -106,8 +117,12 @@ func (a RepairEncoding) Command() shell.Command {
 	if a.Key != "" {
 		script = a.Problem.FixCommandForKey(a.Path, a.Key)
 	}
+	if script == "" {
+		return shell.Command{}
+	}
+
 	command := safecmd.Wrap(shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%"))))
-	if a.Problem.Encoding == "" || script == "" {
+	if !a.Problem.HasNamedEncoding() {
 		return command
 	}
 

@@ -19,7 +19,7 @@ import (
 
 // awkwardHostsFile needs every kind of operation, and has bytes that are not UTF-8.
 const awkwardHostsFile = "# caf\xe9 {{ 7 * 7 }}\n" +
-	"127.0.0.1\xa0localhost\r\n" +
+	"127.0.0.1\u00a0localhost\r\n" +
 	"127.0.0.2 db # not localhost\n" +
 	"127.0.1.1 node1 myapp # mine\n" +
 	"10.0.0.1 node1.example.com node1\n" +

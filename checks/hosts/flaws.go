@@ -16,10 +16,14 @@ import (
 var commentWithBareCRPattern = lazyregexp.New(`#[^\n]*\r[ \t]*\d`)
 
 // findFileEncodingProblem returns an encoding problem that hides lines of /etc/hosts from the system, or the zero value
-// if there is none. It looks only for the problems that can no longer be seen once the file's comments are stripped: a
-// wrong file encoding, and a lone carriage return in a comment.
+// if there is none. It looks only for the problems that no single entry shows: a wrong file encoding, NUL bytes that
+// leave no usable entry, and a lone carriage return in a comment.
 func findFileEncodingProblem(content string) text.EncodingProblem {
 	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
+		return flaw
+	}
+	if strings.Contains(content, "\x00") && !slices.ContainsFunc(platform.ParseHosts(content), platform.HostsLine.IsUsedByResolver) {
+		flaw, _ := text.FindInvalidUTF8(content)
 		return flaw
 	}
 
@@ -34,17 +38,22 @@ func findFileEncodingProblem(content string) text.EncodingProblem {
 	return flaw
 }
 
+// rawEntry returns a line without its comment. An observation is JSON, which has U+FFFD in place of each byte that is not
+// UTF-8, so another such byte stands for it.
+func rawEntry(line platform.HostsLine) string {
+	entry, _, _ := strings.Cut(line.Raw, "#")
+	return strings.ReplaceAll(entry, "\ufffd", "\xff")
+}
+
 // visibleFields returns the fields of a line as a person sees them, without invisible characters or the comment.
 func visibleFields(line platform.HostsLine) []string {
-	entry, _, _ := strings.Cut(line.Raw, "#")
-	return text.Fields(text.ReplaceOddCharacters(text.NormalizeNewlines(text.RestoreInvalidBytes(entry))))
+	return text.Fields(text.ReplaceOddCharacters(text.NormalizeNewlines(rawEntry(line))))
 }
 
 // findLineEncodingProblem returns the first invisible or misleading character before the line's comment, if there is
 // one.
 func findLineEncodingProblem(line platform.HostsLine) (text.EncodingProblem, bool) {
-	entry, _, _ := strings.Cut(line.Raw, "#")
-	return text.FindEncodingProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
+	return text.FindEncodingProblemInLine(line.Line, rawEntry(line))
 }
 
 // needsConversion reports whether the system does not even see where the file's entries begin and end.
@@ -59,8 +68,8 @@ func hasBareCR(line platform.HostsLine) bool {
 
 // repairEncodingRemedy returns the remedy for odd characters in a whole file. The system may read more lines afterwards.
 func repairEncodingRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
-	return checks.Fixf("Convert %s to plain UTF-8 text, and remove the unexpected characters.", path).
-		Automate(nameChange{fix.RepairEncoding{Path: path, Problem: flaw}, path})
+	repair := fix.RepairEncoding{Path: path, Problem: flaw}
+	return repair.Advice().Automate(nameChange{repair, path})
 }
 
 // judgeInvisibleCharacter returns the finding for a malformed line that contains an invisible character.
@@ -79,7 +88,7 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 		"an editor. Otherwise, comment it out."))
 	switch {
 	case !hidesNeededName && !slices.Contains(visibleFields(line), "localhost"):
-	case hasBareCR(line):
+	case hasBareCR(line), flaw.IsNotUTF8():
 		c = advise(repairEncodingRemedy(hostsPath, flaw))
 	default:
 		c = f.retype(line)

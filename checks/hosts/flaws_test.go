@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -60,12 +61,19 @@ func TestInvisibleCharacters(t *testing.T) {
 	ansi := findingCase{check: syntaxCheck}.find(t,
 		checkstest.FakeFiles(filesWithHosts("10.0.0.1\xa0core.example.com core\n")))
 	assert.Equal(t, checks.Fail, ansi.Status)
-	assert.Contains(t, ansi.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 9")
+	assert.Contains(t, ansi.Message.String(), "not UTF-8 at line 1, column 9")
+	assert.Equal(t, "# Save /etc/hosts as UTF-8 in an editor, or retype that line.", ansi.Remedy.String())
+
+	unmarked := findingCase{check: syntaxCheck}.find(t,
+		checkstest.FakeFiles(filesWithHosts(strings.Join(strings.Split("# ours\r\n"+own, ""), "\x00")+"\x00")))
+	assert.Equal(t, checks.Fail, unmarked.Status)
+	assert.Contains(t, unmarked.Message.String(), "a NUL byte at line 1, column 2")
+	assert.Equal(t, ansi.Remedy.String(), unmarked.Remedy.String())
 
 	lost := findingCase{check: localhostCheck}.find(t,
 		checkstest.FakeFiles(filesWithHosts("\ufeff127.0.0.1 localhost\n")))
 	assert.Contains(t, lost.Needs, syntaxCheck.Ref("/etc/hosts:1"))
 
-	harmless := findingCase{check: syntaxCheck}.find(t, checkstest.FakeFiles(filesWithHosts("\ufeff# ours\n"+own)))
+	harmless := findingCase{check: syntaxCheck}.find(t, checkstest.FakeFiles(filesWithHosts("\ufeff# caf\xe9\n"+own)))
 	assert.Equal(t, checks.Pass, harmless.Status)
 }

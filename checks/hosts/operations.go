@@ -5,12 +5,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform/text"
 )
 
 // An operation changes all lines that have one entry.
@@ -109,7 +107,7 @@ func withoutEmpty(entries []string) []string {
 func (o operation) sedScript() string {
 	words := `^\s*` + entryPattern(o.entry, `\s+`, func(r rune) string {
 		var escaped strings.Builder
-		for _, b := range []byte(text.RestoreInvalidBytes(string(r))) {
+		for _, b := range []byte(string(r)) {
 			fmt.Fprintf(&escaped, `\x%02x`, b)
 		}
 		return escaped.String()
@@ -134,12 +132,7 @@ func (o operation) sedScript() string {
 func (o operation) task(isFileMissing bool) checks.Task {
 	const correctLine = "Correct a line in " + hostsPath
 
-	words := `^[ \t]*` + entryPattern(o.entry, `[ \t]+`, func(r rune) string {
-		if r == utf8.RuneError {
-			return `\udca0` // This is how Ansible reads the no-break space of Latin-1.
-		}
-		return fmt.Sprintf(`\U%08x`, r)
-	})
+	words := `^[ \t]*` + entryPattern(o.entry, `[ \t]+`, func(r rune) string { return fmt.Sprintf(`\U%08x`, r) })
 	line := words + `([ \t\r]*(?:#|$))`
 
 	switch o.kind {

@@ -246,5 +246,5 @@ func (n *nodeFix) edits() []checks.Edit {
 
 // visibleEntry returns an entry as it appears in an editor.
 func visibleEntry(entry string) string {
-	return entryText(text.ReplaceOddCharacters(text.RestoreInvalidBytes(entry)))
+	return entryText(text.ReplaceOddCharacters(entry))
 }

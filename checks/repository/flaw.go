@@ -22,6 +22,13 @@ func findSourceEncodingFlaw(file, content string) text.EncodingProblem {
 	if isRepoFile(file) {
 		content = text.TrimByteOrderMark(content)
 	}
+	entries := parseSourceFile(file, content)
+
+	// A NUL byte ends a line for apt, so a file that is full of them shows no entry that could have a flaw.
+	if strings.Contains(content, "\x00") && !slices.ContainsFunc(entries, func(e repoEntry) bool { return e.Problem == "" }) {
+		flaw, _ := text.FindInvalidUTF8(content)
+		return flaw
+	}
 
 	// If the lines end with carriage returns alone, the package manager reads the whole file as one line.
 	if trimmed := text.TrimBlanks(content); strings.Contains(trimmed, "\r") && !strings.Contains(trimmed, "\n") {
@@ -29,7 +36,6 @@ func findSourceEncodingFlaw(file, content string) text.EncodingProblem {
 		return flaw
 	}
 
-	entries := parseSourceFile(file, content)
 	for i, line := range strings.Split(content, "\n") {
 		line = cutSourceComment(file, line)
 		flaw, found := text.FindEncodingProblemInLine(i+1, line)

@@ -231,6 +231,28 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 	}
 }
 
+func TestUTF16WithoutAMarkIsNotConverted(t *testing.T) {
+	const entry = "deb https://me:~@repo.zextras.io/release/ubuntu jammy main\r\n"
+
+	for _, test := range []struct {
+		system        checks.OS
+		file, content string
+	}{
+		{jammy, zextrasList, entry},
+		{jammy, zextrasList, "# ours\r\n" + entry},
+		{jammy, "etc/apt/sources.list.d/zextras.sources", "Types: deb\r\nURIs: https://me:~@repo.zextras.io/release/ubuntu\r\n"},
+		{rhel9, zextrasRepo, "[zextras]\r\nbaseurl=https://me:~@repo.zextras.io/release/rhel9\r\n"},
+	} {
+		wide := strings.Join(strings.Split(test.content, ""), "\x00") + "\x00"
+		host := hostWithoutPackageManager(checkstest.FakeFiles(withHealthyFiles(map[string]string{test.file: wide})))
+
+		assert.NotContains(t, string(checkstest.Observe(t, configurationModule, singleNodeScope(test.system), host)[0].Data), "~")
+		got := checkstest.RenderFindings(problemFindings(t, test.system, host))
+		assert.Contains(t, got, test.file+" has a NUL byte at line ")
+		assert.NotRegexp(t, "iconv|sed ", got)
+	}
+}
+
 func TestSilentlyIgnoredOptions(t *testing.T) {
 	tests := map[string]bool{
 		"\ufeffAcquire::http::Proxy \"x\";": true,

@@ -222,7 +222,7 @@ func readSourceFile(host checks.Host, filePath string) (file sourceFile, content
 
 	// A file in another encoding is decoded first. Otherwise its comments and secrets would not be recognised.
 	decoded := content
-	if file.Flaw.Line == 0 && file.Flaw.Encoding != "" {
+	if file.Flaw.IsNotUTF8() {
 		if decoded = text.DecodeToUTF8(content); strings.Contains(decoded, "\x00") {
 			decoded = platform.RedactionMarker
 		}

@@ -130,7 +130,7 @@ func (r rejectedSourceList) withEncodingFlaw(flaw text.EncodingProblem) rejected
 	if flaw.Line == 0 || flaw.Line == r.Line || strings.HasSuffix(r.Path, ".sources") {
 		r.Flaw = flaw
 	}
-	if r.Flaw.Encoding != "" {
+	if r.Flaw.IsNotUTF8() {
 		r.Raw, r.Word = "", ""
 	}
 	return r

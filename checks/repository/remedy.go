@@ -99,6 +99,6 @@ func (n nodeSources) propose(sentence checks.Remedy, action checks.Action) check
 // repairEncodingRemedy returns the remedy for an invisible character or a wrong encoding in a file.
 // It edits all lines of the file, which is safe because no line needs such a character.
 func (n nodeSources) repairEncodingRemedy(file string, flaw text.EncodingProblem) checks.Remedy {
-	return n.automate(checks.Fixf("Convert %s to plain UTF-8 text, and remove the characters that %s misreads.", file, n.managerName()),
-		fix.RepairEncoding{Path: file, Problem: flaw})
+	repair := fix.RepairEncoding{Path: file, Problem: flaw}
+	return n.automate(repair.Advice(), repair)
 }

@@ -79,5 +79,5 @@ func readCAFile(host checks.Host, bucket platform.Bucket) ([]byte, error) {
 			fmt.Errorf("ca_file %s: %w", bucket.CAFile, err),
 			fmt.Errorf("--ca-file %s is not readable: %w", bucket.CAFile, err))
 	}
-	return []byte(content), nil
+	return []byte(text.DecodeToUTF8(content)), nil
 }

@@ -58,7 +58,8 @@ func TestFstabWithInvisibleCharacters(t *testing.T) {
 	assert.Equal(t, checks.Pass, inComments.Status)
 
 	latin1 := judgeOptWithFstab(t, "UUID=0c6d\xa0/opt ext4\n")
-	assert.Contains(t, latin1.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 10")
+	assert.Contains(t, latin1.Message.String(), "not UTF-8 at line 1, column 10")
+	assert.NotContains(t, latin1.Remedy.String(), "iconv")
 
 	// The remedy must leave the dash in another line's password alone.
 	const share = "//nas/a /mnt cifs pass=a–b\n"
@@ -76,6 +77,7 @@ func TestFstabWithInvisibleCharacters(t *testing.T) {
 		"LABEL=a–b /opt ext4\n",
 		"/dev/disk/by-label/a–b /opt ext4\n",
 		"LABEL=caf\xe9 /opt ext4\n",
+		"//nas/a /opt cifs user=j\xf6rg 0 0\n",
 	}
 
 	for _, fstab := range fstabs {

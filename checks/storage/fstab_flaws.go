@@ -55,11 +55,16 @@ func parseLineWithoutPasswords(line string) any {
 // nonASCIIDevicePattern matches a device name at the start of a line, up to its first character that is not ASCII.
 var nonASCIIDevicePattern = lazyregexp.New(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
 
+// wellFormedEntryPattern matches the three to six fields of a line of fstab, the last two of which are numbers.
+var wellFormedEntryPattern = lazyregexp.New(`^\s*\S+(\s+\S+){2}(\s+\S+(\s+\d+){0,2})?\s*(\s#.*\s*)?$`)
+
 // isAccidentalCharacter reports whether an unusual character in a line of fstab is certainly a mistake.
-// A label, a path or a password may legitimately contain a typographic dash or a Latin-1 letter.
+// A label, a path or a password may legitimately contain a typographic dash or a letter in another encoding.
 func isAccidentalCharacter(flaw text.EncodingProblem, line string) bool {
 	if flaw.Encoding != "" {
-		return flaw.Line > 0 && len(text.Fields(text.ReplaceOddCharacters(line))) != len(text.Fields(line))
+		// A byte that is not UTF-8 is a mistake if it stands where a space belongs.
+		spaced := text.ReplaceOddCharacters(line)
+		return flaw.Line > 0 && len(text.Fields(spaced)) != len(text.Fields(line)) && wellFormedEntryPattern.MatchString(spaced)
 	}
 
 	device := nonASCIIDevicePattern.FindString(line)

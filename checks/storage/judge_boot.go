@@ -114,7 +114,7 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 func (l mountLayout) judgeFstabEncodingFlaw(volume mountedVolume) checks.Finding {
 	point, flaw := volume.Mount.Point, volume.Boot.Flaw
 	repair := fix.RepairEncoding{Path: fstabPath, Problem: flaw, Key: point}
-	remedy := changeConfig(checks.Fixf("Replace the invalid characters in /etc/fstab."), repair, byPlaybook)
+	remedy := changeConfig(repair.Advice(), repair, byPlaybook)
 	return volume.responsibleCheck().Fail(l, point, "%s", flaw.DescribeMisreading(fstabPath, "the next boot")).WithRemedy(remedy)
 }
 

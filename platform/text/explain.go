@@ -1,6 +1,7 @@
 package text
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"sort"
@@ -14,6 +15,10 @@ import (
 // it returns an error that names the character. The message of err should start with "file:line", so that the character
 // nearest to that line is named.
 func ExplainParseError(file, content string, err error, parse func(content string) error) error {
+	if _, isExplained := errors.AsType[fileError](err); isExplained {
+		return err
+	}
+
 	content = NormalizeNewlines(content)
 	cause, found := FindEncodingProblem(content)
 	if !found {

@@ -9,7 +9,7 @@ import (
 
 // FixCommand returns a shell command that removes every occurrence of the problem from the file.
 // The file keeps its owner and mode, and a symbolic link stays one. The command first makes a backup.
-// The result is empty if the encoding is unknown.
+// The result is empty if the file is not UTF-8 and no byte order mark names its encoding, because a guess could garble it.
 func (p EncodingProblem) FixCommand(file string) string { return p.buildFixCommand(file, "") }
 
 // FixCommandForKey is like FixCommand, but the command replaces typographic quotation marks and dashes only in the
@@ -23,6 +23,10 @@ var nonWordPattern = lazyregexp.New(`\W+`)
 
 // buildFixCommand returns a sed command for an odd character, or an iconv command for a wrong encoding.
 func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
+	if p.IsNotUTF8() && !p.HasNamedEncoding() {
+		return ""
+	}
+
 	original := shellQuoteFileName(file)
 	backup := shellQuoteFileName(file + ".before-fix.bak")
 
@@ -43,14 +47,8 @@ func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
 		`rm -f "$new"`,
 	}, " && ")
 
-	// The conversion is guarded by a test, because iconv would garble a file that has already been converted.
-	switch p.Encoding {
-	case encodingUTF16, encodingUTF16LE, encodingUTF16BE, encodingUTF32:
-		return `if grep -qaP '\x00' ` + original + "; then " + convert + "; fi"
-	case encodingWindows1252:
-		return "if ! iconv -f UTF-8 -t UTF-8 " + original + " >/dev/null 2>&1; then " + convert + "; fi"
-	}
-	return ""
+	// iconv would garble a file that has already been converted. The bytes of these marks never occur in UTF-8.
+	return `if LC_ALL=C grep -qaP '\xff\xfe|\xfe\xff' ` + original + "; then " + convert + "; fi"
 }
 
 // sedScript returns the sed script that replaces the odd character. Invisible characters are replaced everywhere,
@@ -80,9 +78,9 @@ func (p EncodingProblem) sedScript(sedAddress string) string {
 }
 
 // Replacement returns the characters that the fix for an odd character replaces, and the text that it puts in their
-// place. The characters are empty for a wrong encoding or wrong line endings, which no replacement can fix.
+// place. The characters are empty for text that is not UTF-8 and for wrong line endings, which no replacement can fix.
 func (p EncodingProblem) Replacement() (characters, replacement string) {
-	if p.Encoding != "" || p.Char == '\r' {
+	if p.IsNotUTF8() || p.Char == '\r' {
 		return "", ""
 	}
 

@@ -10,7 +10,8 @@ import (
 // An EncodingProblem is a defect of a file that an editor does not show: an unexpected encoding, or a character
 // that is invisible or looks like another. It holds no other content of the file, so an observation may store it.
 type EncodingProblem struct {
-	// Encoding is the iconv name of the unexpected encoding. It is empty if the problem is a single character.
+	// Encoding is the name that a byte order mark gives the encoding, or "unknown" for a byte that is not UTF-8.
+	// It is empty if the problem is a single character.
 	Encoding string `json:"encoding,omitempty"`
 	Char     rune   `json:"char,omitempty"`
 	Line     int    `json:"line,omitempty"`   // Line is counted from 1.
@@ -38,10 +39,14 @@ func FindEncodingProblem(content string) (EncodingProblem, bool) {
 // The caller must first cut off any part of the line that the consuming program ignores, such as a comment or a final
 // carriage return.
 func FindEncodingProblemInLine(lineNumber int, line string) (EncodingProblem, bool) {
+	// The other odd bytes of such a line may be halves of characters, which a fix must not remove.
+	if strings.Contains(line, "\x00") {
+		return findBadCharacterInLine(lineNumber, line, isNUL)
+	}
 	return findBadCharacterInLine(lineNumber, line, isInvisibleOrLookalike)
 }
 
-// FindInvalidUTF8 returns the first place where the content of a file is not valid UTF-8.
+// FindInvalidUTF8 returns the first place where the content of a file is not UTF-8 text. A NUL byte is not text.
 func FindInvalidUTF8(content string) (EncodingProblem, bool) {
 	if problem, _ := FindWrongEncodingOrBOM(content); problem.Encoding != "" {
 		return problem, true
@@ -50,8 +55,8 @@ func FindInvalidUTF8(content string) (EncodingProblem, bool) {
 	lineNumber := 0
 	for line := range strings.Lines(content) {
 		lineNumber++
-		if !utf8.ValidString(line) {
-			return findBadCharacterInLine(lineNumber, line, func(rune) bool { return false })
+		if !utf8.ValidString(line) || strings.Contains(line, "\x00") {
+			return findBadCharacterInLine(lineNumber, line, isNUL)
 		}
 	}
 	return EncodingProblem{}, false
@@ -64,9 +69,8 @@ func findBadCharacterInLine(lineNumber int, line string, isOdd func(rune) bool) 
 	for i, r := range line {
 		column++
 
-		isInvalidByte := r == utf8.RuneError && !strings.HasPrefix(line[i:], string(utf8.RuneError))
-		if isInvalidByte {
-			return EncodingProblem{Encoding: encodingWindows1252, Line: lineNumber, Column: column}, true
+		if startsWithInvalidByte(line[i:]) {
+			return EncodingProblem{Encoding: encodingUnknown, Line: lineNumber, Column: column}, true
 		}
 		if isOdd(r) {
 			return EncodingProblem{Char: r, Line: lineNumber, Column: column}, true
@@ -74,6 +78,13 @@ func findBadCharacterInLine(lineNumber int, line string, isOdd func(rune) bool) 
 	}
 	return EncodingProblem{}, false
 }
+
+func startsWithInvalidByte(s string) bool {
+	r, size := utf8.DecodeRuneInString(s)
+	return r == utf8.RuneError && size == 1
+}
+
+func isNUL(r rune) bool { return r == 0 }
 
 // isInvisibleOrLookalike reports whether r is invisible or looks like an ASCII character without being one.
 func isInvisibleOrLookalike(r rune) bool {
@@ -89,6 +100,8 @@ func describeInvisibleOrLookalike(r rune) (name, replacement string) {
 	}
 
 	switch {
+	case r == 0:
+		return "a NUL byte", ""
 	case r == '\r':
 		return "a carriage return", ""
 	case r == '\ufeff':
@@ -115,22 +128,13 @@ func describeInvisibleOrLookalike(r rune) (name, replacement string) {
 	return "", ""
 }
 
-// latin1NoBreakSpace is the no-break space in a file that Windows saved as "ANSI".
-const latin1NoBreakSpace = "\xa0"
-
-// RestoreInvalidBytes returns the line with each U+FFFD turned back into a byte that is not valid UTF-8. Use it for
-// lines that were stored as JSON, because JSON encoding replaces every invalid byte by U+FFFD. The original byte is
-// lost, so the function substitutes 0xA0. That byte is the Latin-1 no-break space, which an editor does not show.
-func RestoreInvalidBytes(line string) string {
-	return strings.ReplaceAll(line, string(utf8.RuneError), latin1NoBreakSpace)
-}
-
 // ReplaceOddCharacters returns line as it appears in an editor: look-alike characters are replaced by
-// their ASCII counterparts, and invisible characters are removed.
+// their ASCII counterparts, and invisible characters are removed. A byte that is not UTF-8 becomes a space, so that
+// the words around it can be recognised.
 func ReplaceOddCharacters(line string) string {
 	var plain strings.Builder
 	for i, r := range line {
-		if r == utf8.RuneError && line[i] == latin1NoBreakSpace[0] {
+		if startsWithInvalidByte(line[i:]) {
 			r = ' '
 		}
 
@@ -143,20 +147,29 @@ func ReplaceOddCharacters(line string) string {
 	return plain.String()
 }
 
+// IsNotUTF8 reports whether the file is not UTF-8 text, as opposed to text with an odd character.
+func (p EncodingProblem) IsNotUTF8() bool { return p != EncodingProblem{} && p.Char == 0 }
+
+// HasNamedEncoding reports whether a byte order mark names the file's encoding, so that a fix can convert it.
+func (p EncodingProblem) HasNamedEncoding() bool {
+	return p.Encoding == encodingUTF16 || p.Encoding == encodingUTF32
+}
+
 // Name returns a description of the problem without its position, such as "a no-break space".
 func (p EncodingProblem) Name() string {
-	switch p.Encoding {
-	case "":
-		name, _ := describeInvisibleOrLookalike(p.Char)
-		return name
-	case encodingWindows1252:
-		return "a character that is not UTF-8 (Latin-1?)"
+	switch {
+	case p.HasNamedEncoding():
+		return p.Encoding + " encoding"
+	case p.Encoding != "":
+		return "a character that is not UTF-8"
 	}
-	return p.Encoding + " encoding"
+
+	name, _ := describeInvisibleOrLookalike(p.Char)
+	return name
 }
 
 // String returns a phrase that completes "the file has …", such as "a no-break space at line 7, column 12"
-// or "the encoding UTF-16".
+// or "UTF-16 encoding".
 func (p EncodingProblem) String() string {
 	if p.Line == 0 {
 		return p.Name()
@@ -164,7 +177,18 @@ func (p EncodingProblem) String() string {
 	return fmt.Sprintf("%s at line %d, column %d", p.Name(), p.Line, p.Column)
 }
 
-// AsFileError returns an error that rejects the file because of p and includes the command that fixes it.
-func (p EncodingProblem) AsFileError(file string) error {
-	return fmt.Errorf("%s has %s; to fix it, run: %s", file, p, p.FixCommand(file))
+// AsFileError returns an error that rejects the file because of p, and says how to fix it.
+func (p EncodingProblem) AsFileError(file string) error { return fileError{file, p} }
+
+// A fileError rejects a file because of an [EncodingProblem].
+type fileError struct {
+	file    string
+	problem EncodingProblem
+}
+
+func (e fileError) Error() string {
+	if command := e.problem.FixCommand(e.file); command != "" {
+		return fmt.Sprintf("%s has %s; to fix it, run: %s", e.file, e.problem, command)
+	}
+	return fmt.Sprintf("%s has %s; save the file in UTF-8 encoding, or retype that line", e.file, e.problem)
 }

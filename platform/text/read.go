@@ -1,7 +1,6 @@
 package text
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,7 +11,13 @@ import (
 // gzipMagic is the two bytes with which every gzip file starts.
 const gzipMagic = "\x1f\x8b"
 
-var errCompressed = errors.New("the file is compressed; decompress it with gunzip first")
+// RejectCompressed returns an error if the content is the start of a gzip file.
+func RejectCompressed(name, content string) error {
+	if strings.HasPrefix(content, gzipMagic) {
+		return fmt.Errorf("%s: the file is compressed; decompress it with gunzip first", name)
+	}
+	return nil
+}
 
 // TooLargeError is the error for a file that exceeds its size limit.
 type TooLargeError struct {
@@ -66,8 +71,8 @@ func ReadFile(name string, limit int) (string, error) {
 	defer file.Close()
 
 	content, err := ReadLimited(name, file, limit)
-	if strings.HasPrefix(content, gzipMagic) {
-		return "", fmt.Errorf("%s: %w", name, errCompressed)
+	if err := RejectCompressed(name, content); err != nil {
+		return "", err
 	}
 	return content, err
 }

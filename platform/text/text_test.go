@@ -28,10 +28,8 @@ var problemCases = []struct{ file, description, fixed string }{
 	{"a=“b”\n# “c”\n", "a typographic quotation mark at line 1, column 3", "a=\"b\"\n# \"c\"\n"},
 	{"a=‘b’\n", "a typographic quotation mark at line 1, column 3", "a='b'\n"},
 	{"a–b\n", "a typographic dash at line 1, column 2", "a-b\n"},
-	{"caf\xe9\n", "a character that is not UTF-8 (Latin-1?) at line 1, column 4", "café\n"},
 	{"\xff\xfea\x00\r\x00\n\x00", "UTF-16 encoding", "a\n"},
-	{"a\x00\n\x00", "UTF-16LE encoding", "a\n"},
-	{"\x00a\x00\n", "UTF-16BE encoding", "a\n"},
+	{"\xfe\xff\x04\x16\x00\x00\x00\n", "UTF-16 encoding", "Ж\x00\n"},
 	{"\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32 encoding", "a"},
 }
 
@@ -42,6 +40,28 @@ func TestProblemsAreNamed(t *testing.T) {
 	}
 	_, found := text.FindEncodingProblem("café\t\ufffd\r\n")
 	assert.False(t, found)
+}
+
+func TestOnlyAByteOrderMarkNamesAnEncoding(t *testing.T) {
+	for file, description := range map[string]string{
+		"caf\xe9\n":            "a character that is not UTF-8 at line 1, column 4",
+		"a\x00\n\x00":          "a NUL byte at line 1, column 2",
+		"\x00a\x00\n":          "a NUL byte at line 1, column 1",
+		"\x16\x04\r\x00\n\x00": "a NUL byte at line 1, column 4",
+	} {
+		problem, _ := text.FindEncodingProblem(file)
+		assert.EqualError(t, problem.AsFileError("f"), "f has "+description+"; save the file in UTF-8 encoding, or retype that line")
+
+		characters, _ := problem.Replacement()
+		assert.Empty(t, characters, description)
+	}
+
+	// Earlier releases stored these guesses in their observations.
+	for _, guess := range []string{"WINDOWS-1252", "UTF-16LE", "UTF-16BE"} {
+		problem := text.EncodingProblem{Encoding: guess}
+		assert.Empty(t, problem.FixCommand("f"), guess)
+		assert.Equal(t, "a character that is not UTF-8", problem.String())
+	}
 }
 
 func TestFixCommandIsIdempotent(t *testing.T) {
@@ -129,13 +149,19 @@ func TestFixCommandFindsMovedLine(t *testing.T) {
 }
 
 func TestDecode(t *testing.T) {
-	for _, file := range []string{
-		"aé", "\ufeffaé", "\xff\xfea\x00\xe9\x00", "\xfe\xff\x00a\x00\xe9", "a\x00\xe9\x00", "\x00a\x00\xe9",
+	for file, want := range map[string]string{
+		"":                      "",
+		"aé":                    "aé",
+		"\ufeffaé":              "aé",
+		"\xff\xfea\x00\xe9\x00": "aé",
+		"\xfe\xff\x00a\x00\xe9": "aé",
+		"a\x00\xe9\x00":         "a\x00\xe9\x00",
+		"\ufeffa\xe9":           "a\xe9",
 	} {
-		assert.Equal(t, "aé", text.DecodeToUTF8(file))
+		assert.Equal(t, want, text.DecodeToUTF8(file))
 		got, err := io.ReadAll(text.NewUTF8Reader(iotest.OneByteReader(strings.NewReader(file))))
 		require.NoError(t, err)
-		assert.Equal(t, "aé", string(got))
+		assert.Equal(t, want, string(got))
 	}
 }
 

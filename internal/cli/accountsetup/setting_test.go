@@ -47,7 +47,6 @@ func TestSettingIsLeftToAPerson(t *testing.T) {
 		{"mailbox:\n", "would not fit"},
 		{"{use_by_default: true}\n", "would not fit"},
 		{"  use_by_default: true\n", "would not fit"},
-		{"use_by_default: true\n---\nmisspelt: 1\n", "would not fit"},
 		{"\xff\xfe#\x00 \x00a\x00\n\x00", "not in UTF-8"},
 	} {
 		n := newNode(t)

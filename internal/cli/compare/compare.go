@@ -122,10 +122,6 @@ func detectSchema(file string, content []byte) (string, error) {
 // invalidJSONError returns an error with the line at which content stops being JSON.
 // If the cause is a wrong encoding or an invisible character, the error names that cause.
 func invalidJSONError(file, content string, decodeErr error) error {
-	if flaw, found := text.FindWrongEncodingOrBOM(content); found {
-		return flaw.AsFileError(file)
-	}
-
 	location := file
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](decodeErr); ok {
 		// The decoder has read the whole offending character.
@@ -157,6 +153,9 @@ func validateBenchmark(file string, content []byte) error {
 	var first, second struct{}
 	if decoder.Decode(&first) == nil && decoder.Decode(&second) == nil {
 		return fmt.Errorf("%s contains more than one benchmark; put each in a separate file", file)
+	}
+	if !json.Valid(content) {
+		return fmt.Errorf("%s: unexpected data follows the benchmark", file)
 	}
 	return nil
 }

@@ -26,7 +26,9 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 
 	for content, want := range map[string]string{
 		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to fix it, run: cp ",
-		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has UTF-32 encoding",
+		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has a NUL byte at line 1, column 1; save the file in UTF-8",
+		"{\x00}\x00":                           "file has a NUL byte at line 1, column 2; save the file in UTF-8",
+		"{" + bench + "}\n{":                   "file: unexpected data follows the benchmark",
 		"\x1f\x8b\x08\x00":                     "file: the file is compressed",
 		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not a JSON report",
 		"{" + bench + `, "took_seconds": "1"}`: "file: the file was truncated or modified after it was written: took_seconds has a value",

@@ -124,15 +124,7 @@ func parseFiles(schema schema, files []File) (Config, error) {
 	for _, file := range files {
 		documents, err := parseDocuments(schema, file)
 		if err != nil {
-			err = explainInvisibleCharacters(schema, file, err)
-			if len(documents) == 0 {
-				return Config{}, err
-			}
-
-			// An error in a file's second or later YAML document is only a warning, because releases up to 0.2.0
-			// ignored those documents.
-			merged.addNote("YAML document %d (after ---) and the rest of the configuration file are ignored: %v",
-				len(documents)+1, err)
+			return Config{}, explainInvisibleCharacters(schema, file, err)
 		}
 
 		for i, doc := range documents {
@@ -191,15 +183,18 @@ func (c *Config) recordUntrustedOwner(doc document, file File) {
 	}
 }
 
-// parseDocuments returns the YAML documents of a file. On an error it returns the documents before the invalid one.
+// parseDocuments returns the YAML documents of a file.
 func parseDocuments(schema schema, file File) ([]document, error) {
-	yamlDocuments, syntaxErr := platform.ParseYAMLDocuments(file.Path, quoteBracketedServers(string(file.Content)))
+	yamlDocuments, err := platform.ParseYAMLDocuments(file.Path, quoteBracketedServers(string(file.Content)))
+	if err != nil {
+		return nil, err
+	}
 
 	var documents []document
 	for _, yamlDocument := range yamlDocuments {
 		doc := newDocument(schema, file.Path)
 		if err := doc.readSection("", yamlDocument.Root); err != nil {
-			return documents, err
+			return nil, err
 		}
 
 		site.Distrust(doc.settings, file.Unprotected)
@@ -208,7 +203,7 @@ func parseDocuments(schema schema, file File) ([]document, error) {
 		}
 		documents = append(documents, doc)
 	}
-	return documents, syntaxErr
+	return documents, nil
 }
 
 // explainInvisibleCharacters returns an error that names the invisible or look-alike character that caused

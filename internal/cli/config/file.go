@@ -1,19 +1,12 @@
 package config
 
 import (
-	"fmt"
-	"strings"
-
 	"carbonio-check/machine"
 	"carbonio-check/platform/text"
 )
 
-const (
-	// maxConfigFileBytes limits the size of a configuration file.
-	maxConfigFileBytes = 1 << 20
-	// gzipMagic is the two bytes with which every gzip file starts.
-	gzipMagic = "\x1f\x8b"
-)
+// maxConfigFileBytes limits the size of a configuration file.
+const maxConfigFileBytes = 1 << 20
 
 // A File is a configuration file that has been read but not parsed.
 type File struct {
@@ -68,8 +61,8 @@ func readWithOwner(path string) (content, ownerUID string, err error) {
 	}
 
 	content, err = text.ReadLimited(path, file, maxConfigFileBytes)
-	if strings.HasPrefix(content, gzipMagic) {
-		return "", "", fmt.Errorf("%s: the file is compressed; decompress it with gunzip first", path)
+	if err := text.RejectCompressed(path, content); err != nil {
+		return "", "", err
 	}
 	return content, machine.OwnerUID(info), err
 }

@@ -165,12 +165,12 @@ func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode
 
 	// The remedy is a command that edits only the lines with this YAML key, so that free text elsewhere stays as it is.
 	// A list entry may be on another line than its key, so the user is told to retype it instead.
-	remedy := "retype the value"
+	var command string
 	if !spec.isListEntry {
 		plainKey := spec.key[strings.LastIndex(spec.key, ".")+1:]
-		remedy = flaw.FixCommandForKey(d.path, plainKey)
+		command = flaw.FixCommandForKey(d.path, plainKey)
 	}
-	d.addNote(spec, node, flaw.Name()+" is part of the value; to fix it: "+remedy)
+	d.addNote(spec, node, flaw.Name()+" is part of the value; to fix it: "+cmp.Or(command, "retype the value"))
 }
 
 // addNote records a warning about a value that is accepted but may not be what the user meant.

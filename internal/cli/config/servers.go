@@ -27,7 +27,7 @@ func quoteBracketedServers(content string) string {
 	// keys, parse a copy without the brackets, which is valid wherever they stood.
 	unbracketed := bracketedServerPattern.ReplaceAllString(content, "${1}host")
 	documents, err := platform.ParseYAMLDocuments("", unbracketed)
-	if err != nil && len(documents) == 0 {
+	if err != nil {
 		return unbracketed // The file has another syntax error, which is the one to report.
 	}
 

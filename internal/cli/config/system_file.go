@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/lazyregexp"
@@ -68,6 +69,11 @@ func ReadUseByDefault(suite checks.Suite, file File) (value, isSet bool) {
 	if loaded, err := parseOnly(useByDefaultKey, suite, []File{file}); err == nil {
 		value, isSet = loaded.Settings[useByDefaultKey].(bool)
 		return value, isSet
+	}
+
+	// NUL bytes may hide the key, as in UTF-16 without a byte order mark.
+	if slices.Contains(file.Content, 0) {
+		return true, true
 	}
 
 	match := useByDefaultPattern.FindStringSubmatch(string(file.Content))

@@ -35,6 +35,7 @@ func TestSystemFileWithTheKeyApplies(t *testing.T) {
 	need.Root(t)
 	for _, content := range []string{
 		"{use_by_default: TRUE}", "polcy: 1\nuse_by_default: true", "use_by_default: true\nscenario: [", "use_by_default: 7",
+		encodeUTF16("use_by_default: true\n"), "use_by_default: true\n---\npolcy: 1",
 	} {
 		applies, note := AppliesByDefault(assembleSuite(t), writeConfig(t, content))
 		assert.True(t, applies, content)

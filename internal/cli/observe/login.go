@@ -93,6 +93,7 @@ func (o Options) readLogin(ctx context.Context, selection runner.Selection) (typ
 		if login.privateCAs, err = text.ReadFile(caFile, maxCAFileBytes); err != nil {
 			return typedLogin{}, fmt.Errorf("--ca-file: %w", err)
 		}
+		login.privateCAs = text.DecodeToUTF8(login.privateCAs)
 		if !x509.NewCertPool().AppendCertsFromPEM([]byte(login.privateCAs)) {
 			return typedLogin{}, fmt.Errorf("--ca-file %s contains no PEM certificate", caFile)
 		}
