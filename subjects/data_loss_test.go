@@ -90,6 +90,7 @@ var guardedCommands = []struct{ pattern, guard string }{
 	{`.*/kafka-storage.sh format `, `.* mkdir /var/lib/queue/kafka/logs$`},
 	{`mv -T \S+ \S+/logs.other$`, `.* mkdir \S+/logs.other$`},
 	{`mv \S+ \S+$`, `mv --backup=numbered \S+ \S+\.exchanged$`},
+	{`printf \S+ "\$(cert|key|chain)" > `, `set -o noclobber$`},
 	{`ssh-keygen -R `, `cp -p --backup=numbered ~/.ssh/known_hosts `},
 	{`carbonio prov ms \S+ zimbraMtaMyNetworks `, `.* gs \S+ zimbraMtaMyNetworks' >> `},
 	{`/opt/zextras/libexec/configrewrite `, `cp -(p|aT) --backup=numbered `},

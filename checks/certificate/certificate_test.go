@@ -344,7 +344,6 @@ func TestFilesToDeploy(t *testing.T) {
 				"key in DER",
 				"chain in DER",
 				"chain with BOM",
-				"PFX",
 				"encrypted key",
 				"encrypted in the legacy format",
 			}

@@ -86,6 +86,8 @@ func parsePEMFile(content string) *pemFile {
 		file.skippedBlock = skipped
 	case isPKCS12(content):
 		file.format = formatPKCS12
+	case hasSeveralDERObjects([]byte(content)):
+		// The format stays unknown, because OpenSSL would convert only the first object.
 	case identifyDER([]byte(content)) != "":
 		file.format = formatDER
 		file.Holds = identifyDER([]byte(content))

@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
@@ -114,7 +113,7 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 		case !ok:
 			findings = append(findings, check.UnknownFromProbe(result, certFile))
 		case check == pemCheck:
-			findings = append(findings, judgeFormats(result, data)...)
+			findings = append(findings, n.judgeFormats(result, data)...)
 		case data.Leaf == nil:
 			findings = append(findings, check.Unknown(result, certFile, "%s cannot be read", certFile))
 		case check == expiryCheck:
@@ -149,8 +148,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s for %s has a passphrase", keyFile, certFile).
-			WithRemedy(checks.Fixf("Remove the passphrase. The original file is kept as a numbered backup.").
-				RunHere("%s", convertInPlaceCommand(keyFile, kindPrivateKey, shell.Commandf("openssl pkey"))))
+			WithRemedy(removePassphraseRemedy(certFile, result.Target.Ask))
 	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
 			"the private key %s is damaged or has a type that carbonio-check cannot read", keyFile).

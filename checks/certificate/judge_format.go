@@ -2,7 +2,6 @@ package certificate
 
 import (
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -20,8 +19,6 @@ type observedFile struct {
 	name     string
 	format   fileFormat
 	expected cryptoObjectKind
-	// pkcs12Options are the options of "openssl pkcs12" that extract this file from a PKCS #12 archive.
-	pkcs12Options shell.Format
 }
 
 // observedFiles returns the certificate file, followed by the key file and the chain file if they were observed.
@@ -32,7 +29,6 @@ func observedFiles(result certFilesResult, data certFilesData) []observedFile {
 		name:              result.Target.Name,
 		format:            data.CertFormat,
 		expected:          kindCertificate,
-		pkcs12Options:     "-nokeys",
 	}}
 	files[0].ParseErr = data.CertParseErr
 
@@ -42,18 +38,15 @@ func observedFiles(result certFilesResult, data certFilesData) []observedFile {
 			name:              params.Key,
 			format:            data.KeyFormat,
 			expected:          kindPrivateKey,
-			pkcs12Options:     "-nocerts -nodes",
 		})
 	}
 
 	if params.Chain != "" {
-		files[0].pkcs12Options = "-clcerts -nokeys"
 		files = append(files, observedFile{
 			fileFormatProblem: data.ChainDetail,
 			name:              params.Chain,
 			format:            data.ChainFormat,
 			expected:          kindCertificate,
-			pkcs12Options:     "-cacerts -nokeys",
 		})
 	}
 	return files
@@ -64,13 +57,13 @@ func (f observedFile) isMissingOrEmpty() bool {
 }
 
 // judgeFormats returns a finding of the check certificate.pem for each of a certificate's files.
-func judgeFormats(result certFilesResult, data certFilesData) []checks.Finding {
+func (n nodeCertificates) judgeFormats(result certFilesResult, data certFilesData) []checks.Finding {
 	files := observedFiles(result, data)
 	certFileRef := pemCheck.Ref(result.Target.Name)
 
 	var findings []checks.Finding
 	for _, file := range files {
-		finding := judgeFormat(result, file, files)
+		finding := n.judgeFormat(result, file)
 		// A missing key or chain is probably inside the PKCS #12 archive.
 		if file.isMissingOrEmpty() && data.CertFormat == formatPKCS12 {
 			finding = finding.CausedBy(certFileRef)
@@ -102,7 +95,7 @@ func judgeSwappedFiles(result certFilesResult) checks.Finding {
 		)))
 }
 
-func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile) checks.Finding {
+func (n nodeCertificates) judgeFormat(basis certFilesResult, file observedFile) checks.Finding {
 	name := file.name
 
 	switch {
@@ -125,7 +118,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	case file.format == formatPKCS12:
 		return pemCheck.Fail(basis, name, "%s is in PKCS #12 format", name).
 			Want("PEM").
-			WithRemedy(extractPKCS12Remedy(file, allFiles))
+			WithRemedy(n.extractPKCS12Remedy(name, basis.Target.Ask.Use))
 	case file.Holds != "" && file.Holds != file.expected:
 		return pemCheck.Fail(basis, name, "%s contains a %s instead of a %s", name, file.Holds.displayName(), file.expected).
 			Want("a %s in PEM format", file.expected).
@@ -188,16 +181,18 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 		// Prefer the command that replaces the invisible or look-alike character, unless that character is a
 		// typographic dash. An editor makes such a dash out of several hyphens, and the command would put back only one
 		// hyphen.
-		replace := fix.RepairEncoding{Path: file.name, Problem: file.Flaw}.Command()
-		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" && replace != (shell.Command{}) {
-			repair = replace
+		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" {
+			repair = fix.RepairEncoding{Path: file.name, Problem: file.Flaw}.Command()
 		}
 	}
 
-	if repair == (shell.Command{}) {
-		return finding.WithRemedy(recopyFileRemedy)
+	switch {
+	case repair != shell.Command{}:
+		return finding.WithRemedy(checks.Fixf("Copy the original file again, or repair this copy.").RunHere("%s", repair))
+	case file.Flaw.IsNotUTF8():
+		return finding.WithRemedy(checks.Fixf("Copy the original file again, or save this copy as UTF-8 in an editor."))
 	}
-	return finding.WithRemedy(checks.Fixf("Copy the original file again, or repair this copy.").RunHere("%s", repair))
+	return finding.WithRemedy(recopyFileRemedy)
 }
 
 // wrongContentRemedy returns the remedy for a file that holds another type of object than expected.
@@ -217,30 +212,23 @@ func (f observedFile) wrongContentRemedy() checks.Remedy {
 	return checks.Fixf("Use the certificate file that you received from the CA.")
 }
 
-// extractPKCS12Remedy returns the remedy that extracts the missing files from a PKCS #12 archive, and then converts the
-// archive itself to PEM.
-func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.Remedy {
-	var commands []shell.Command
-	for _, file := range allFiles {
-		if file.isMissingOrEmpty() {
-			converter := shell.Commandf("openssl pkcs12 " + file.pkcs12Options)
-			source, destination := shell.Commandf("%s", archive.name), shell.Commandf("%s", file.name)
-			commands = append(commands, convertFileCommand(source, destination, file.expected, converter))
-		}
+// extractPKCS12Remedy returns the remedy that writes the certificate, the key and the chain of a PKCS #12 archive beside it.
+func (n nodeCertificates) extractPKCS12Remedy(archive string, use certPurpose) checks.Remedy {
+	extract := func(part string, options shell.Format) derivedFile {
+		return derivedFile{source: archive, part: part, converter: shell.Commandf("openssl pkcs12 " + options)}
 	}
+	cert, key, chain := extract("cert", "-clcerts -nokeys"), extract("key", "-nocerts -nodes"), extract("chain", "-cacerts -nokeys")
 
-	// Choose what to extract from the PKCS #12 archive. If the same archive serves, for example, as both the
-	// certificate file and the key file, the converted file must keep the key and all certificates.
-	kind, options := archive.expected, archive.pkcs12Options
-	hasOtherRole := func(file observedFile) bool {
-		return file.name == archive.name && file.pkcs12Options != archive.pkcs12Options
-	}
-	if slices.ContainsFunc(allFiles, hasOtherRole) {
-		kind, options = kindPrivateKey, "-nodes"
-	}
+	remedy := checks.Fixf("Write the certificate, the key and the chain into new files beside the archive. "+
+		"OpenSSL prompts for the password three times. For an old archive, OpenSSL 3 also needs the option -legacy after pkcs12.").
+		RunHere("%s", writeBesideCommand(cert, key, chain))
 
-	commands = append(commands, convertInPlaceCommand(archive.name, kind, shell.Commandf("openssl pkcs12 "+options)))
-	return checks.Fixf("Extract PEM files from the PKCS #12 archive. The archive is kept as a numbered backup. OpenSSL prompts for the password. "+
-		"For an old archive, OpenSSL 3 also needs the -legacy option.").
-		RunHere("%s", safecmd.Chain(commands...))
+	switch {
+	case use == purposeToBeDeployed:
+		return remedy.Then(checks.Fixf("Then, in the setting certificate, name %s as certificate, %s as key and %s as chain. "+
+			"Leave out a file that is blank, because the archive lacks that part.", cert.path(), key.path(), chain.path()))
+	case zmcertmgrServiceNames[use] != "":
+		return remedy.Then(n.deployRemedy())
+	}
+	return remedy.Then(checks.Fixf("Then deploy the new files in place of the archive."))
 }

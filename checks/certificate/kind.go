@@ -46,6 +46,12 @@ func identifyDER(der []byte) cryptoObjectKind {
 	return ""
 }
 
+// hasSeveralDERObjects reports whether another object follows the one at the start of der.
+func hasSeveralDERObjects(der []byte) bool {
+	rest, err := asn1.Unmarshal(der, new(asn1.RawValue))
+	return err == nil && identifyDER(rest) != ""
+}
+
 // asn1SequenceTags returns the tags of the elements in the ASN.1 sequence at the start of der, and the first element.
 func asn1SequenceTags(der []byte) (tags []int, firstElement []byte) {
 	var elements []asn1.RawValue

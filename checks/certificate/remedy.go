@@ -129,23 +129,33 @@ func requestCertificateRemedy(names ...string) checks.Remedy {
 	return checks.Fixf("Request a new certificate for %s from your CA."+newKeyWarning, names)
 }
 
-// convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
-// The file keeps its owner, a symbolic link stays one, and the original stays as a numbered backup.
-func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
-	target := shell.Commandf(`"$file"`).ByHand(shell.Commandf("%s", file))
-	return safecmd.Chain(shell.Commandf("file=$(realpath %s)", file).ByHand(), convertFileCommand(target, target, kind, converter))
-}
-
 // convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
 func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remedy {
 	return checks.Fixf("Convert the file to PEM format. The original file is kept as a numbered backup.").
 		RunHere("%s", convertInPlaceCommand(file.name, file.expected, converter))
 }
 
-// convertFileCommand returns a command that runs the converter on source and writes its output to destination.
-// The copy only gives the new file the owner and the mode of the source. It is in a private directory, because the user
-// zextras could put a link beside the destination.
-func convertFileCommand(source, destination shell.Command, kind cryptoObjectKind, converter shell.Command) shell.Command {
+// removePassphraseRemedy returns the remedy for an encrypted key. OpenSSL writes only the key, so a file that also holds
+// the certificates is not replaced.
+func removePassphraseRemedy(certFile string, params certFilesParams) checks.Remedy {
+	decrypt := shell.Commandf("openssl pkey")
+	if params.Key != certFile && params.Key != params.Chain {
+		return checks.Fixf("Remove the passphrase. The original file is kept as a numbered backup.").
+			RunHere("%s", convertInPlaceCommand(params.Key, kindPrivateKey, decrypt))
+	}
+
+	key := derivedFile{source: params.Key, part: "key", converter: decrypt}
+	return checks.Fixf("Write the key without its passphrase into a new file.").
+		RunHere("%s", writeBesideCommand(key)).
+		Then(checks.Fixf("Then, in the setting certificate, name %s as key.", key.path()))
+}
+
+// convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
+// The output must hold everything that the file holds. A symbolic link stays one, and the original stays as a numbered backup.
+//
+// The copy only gives the new file the owner and the mode of the original. It is in a private directory, because the user
+// zextras could put a link beside the file.
+func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
 	draft := shell.Commandf("~/carbonio-check-new.pem")
 
 	var hideKey shell.Command
@@ -153,16 +163,42 @@ func convertFileCommand(source, destination shell.Command, kind cryptoObjectKind
 		hideKey = shell.Commandf(`chmod o= "$dir/new"`).ByHand(shell.Commandf("chmod o= %s", draft))
 	}
 	return safecmd.Chain(
-		shell.Commandf(`dir=$(mktemp -d) && cp -p %s "$dir/new"`, source),
+		shell.Commandf("file=$(realpath %s)", file),
+		shell.Commandf(`dir=$(mktemp -d) && cp -p "$file" "$dir/new"`),
 		hideKey,
-		shell.Commandf(`%s -in %s > "$dir/new"`, converter, source),
-		shell.Commandf(`mv -TZ --backup=numbered "$dir/new" %s && rmdir "$dir"`, destination),
+		shell.Commandf(`%s -in "$file" > "$dir/new"`, converter),
+		shell.Commandf(`mv -TZ --backup=numbered "$dir/new" "$file" && rmdir "$dir"`),
 	).ByHand(
-		shell.Commandf("cp -p %s %s", source, draft),
+		shell.Commandf("cp -p %s %s", file, draft),
 		hideKey,
-		shell.Commandf("%s -in %s -out %s", converter, source, draft),
-		shell.Commandf("mv -TZ --backup=numbered %s %s", draft, destination),
+		shell.Commandf("%s -in %s -out %s", converter, file, draft),
+		shell.Commandf("mv -TZ --backup=numbered %s %s", draft, file),
 	)
+}
+
+// A derivedFile is a new PEM file with one part of another file.
+type derivedFile struct {
+	source string
+	// part ends the file's name, and also names a shell variable.
+	part      string
+	converter shell.Command
+}
+
+// path keeps the source's extension, because files such as mail.crt and mail.key often exist beside mail.pfx.
+func (f derivedFile) path() string { return f.source + "-" + f.part + ".pem" }
+
+// writeBesideCommand returns a command that creates the files, which only their owner can read. It writes nothing until
+// every converter has succeeded, so a wrong password leaves no trace. With noclobber, the shell neither overwrites a file
+// nor follows a link to create one.
+func writeBesideCommand(files ...derivedFile) shell.Command {
+	var conversions, writes []shell.Command
+	for _, file := range files {
+		conversions = append(conversions, shell.Commandf("%s=$(%s -in %s)", file.part, file.converter, file.source))
+		writes = append(writes, shell.Commandf(`printf '%%s\n' "$%s" > %s`, file.part, file.path()))
+	}
+
+	steps := slices.Concat([]shell.Command{shell.Commandf("umask 077 && set -o noclobber")}, conversions, writes)
+	return safecmd.Wrap(shell.Commandf("(%s)", shell.Join(" &&\n ", steps...)))
 }
 
 // zmcertmgrServiceNames holds the names that the option -deploy of zmcertmgr has for the services.
