@@ -15,7 +15,7 @@ import (
 // it returns an error that names the character. The message of err should start with "file:line", so that the character
 // nearest to that line is named.
 func ExplainParseError(file, content string, err error, parse func(content string) error) error {
-	if _, isExplained := errors.AsType[fileError](err); isExplained {
+	if _, isExplained := errors.AsType[FileError](err); isExplained {
 		return err
 	}
 

@@ -178,17 +178,17 @@ func (p EncodingProblem) String() string {
 }
 
 // AsFileError returns an error that rejects the file because of p, and says how to fix it.
-func (p EncodingProblem) AsFileError(file string) error { return fileError{file, p} }
+func (p EncodingProblem) AsFileError(file string) error { return FileError{file, p} }
 
-// A fileError rejects a file because of an [EncodingProblem].
-type fileError struct {
-	file    string
-	problem EncodingProblem
+// A FileError rejects a file because of an [EncodingProblem].
+type FileError struct {
+	File    string
+	Problem EncodingProblem
 }
 
-func (e fileError) Error() string {
-	if command := e.problem.FixCommand(e.file); command != "" {
-		return fmt.Sprintf("%s has %s; to fix it, run: %s", e.file, e.problem, command)
+func (e FileError) Error() string {
+	if command := e.Problem.FixCommand(e.File); command != "" {
+		return fmt.Sprintf("%s has %s; to fix it, run: %s", e.File, e.Problem, command)
 	}
-	return fmt.Sprintf("%s has %s; save the file in UTF-8 encoding, or retype that line", e.file, e.problem)
+	return fmt.Sprintf("%s has %s; save the file in UTF-8 encoding, or retype that line", e.File, e.Problem)
 }

@@ -14,6 +14,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -209,8 +210,15 @@ func parseDocuments(schema schema, file File) ([]document, error) {
 // explainInvisibleCharacters returns an error that names the invisible or look-alike character that caused
 // parseErr. If there is no such character, it returns parseErr.
 func explainInvisibleCharacters(schema schema, file File, parseErr error) error {
-	return text.ExplainParseError(file.Path, string(file.Content), parseErr, func(cleaned string) error {
+	explained := text.ExplainParseError(file.Path, string(file.Content), parseErr, func(cleaned string) error {
 		_, err := parseDocuments(schema, File{Path: file.Path, Content: []byte(cleaned)})
 		return err
 	})
+
+	// The command that replaces a character works only on UTF-8.
+	saved, _ := text.FindWrongEncodingOrBOM(file.Raw)
+	if odd, ok := errors.AsType[text.FileError](explained); ok && saved.HasNamedEncoding() && !odd.Problem.IsNotUTF8() {
+		return fmt.Errorf("%s has %s; retype that line", odd.File, odd.Problem)
+	}
+	return explained
 }
