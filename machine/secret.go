@@ -28,14 +28,11 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 	if secret == "" {
 		return "", fmt.Errorf("the environment variable %s is empty or not set", ref.Env)
 	}
-	if !isUTF8Text(secret) {
-		return "", fmt.Errorf("the environment variable %s is not UTF-8 text", ref.Env)
-	}
 	return secret, nil
 }
 
-// isUTF8Text reports whether a secret has no NUL byte, no invalid byte and no U+FFFD, which a decoder leaves in place of
-// one. Such a secret is not the one that was typed, and JSON would alter it on its way to a node.
+// isUTF8Text reports whether a line has no NUL byte, no invalid byte and no U+FFFD, which a decoder leaves in place of
+// one. Otherwise it is not the secret that was typed, and a login with it could lock the account.
 func isUTF8Text(secret string) bool { return !strings.ContainsAny(secret, "\x00\ufffd") }
 
 // readSecretFile returns the first line of a file, without invisible characters at its ends.

@@ -48,7 +48,7 @@ func TestSecret(t *testing.T) {
 		"damaged UTF-16":          {ref: platform.SecretRef{File: file("half", "\xff\xfeh\x00u", 0o600)}, fails: "is not UTF-8 text"},
 		"Latin-1":                 {ref: platform.SecretRef{File: file("latin", "hunter\xe9\n", 0o600)}, fails: "is not UTF-8 text"},
 		"Latin-1 in a later line": {ref: platform.SecretRef{File: file("note", "hunteré\n\xe9", 0o600)}, want: "hunteré"},
-		"variable in Latin-1":     {ref: platform.SecretRef{Env: "S3_LATIN"}, fails: "S3_LATIN is not UTF-8 text"},
+		"variable in Latin-1":     {ref: platform.SecretRef{Env: "S3_LATIN"}, want: "hunter\xe9"},
 		"group may read":          {ref: platform.SecretRef{File: file("group", "hunter2", 0o640)}, want: "hunter2"},
 		"all may read":            {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine; run chmod o= "},
 		"all may write":           {ref: platform.SecretRef{File: file("writable", "hunter2\n", 0o602)}, fails: "is accessible to every user"},
