@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/observe"
@@ -34,15 +34,44 @@ func newFleetRequestCommand(suite checks.Suite) *cobra.Command {
 
 	cmd.Flags().StringArrayVarP(&inventoryPaths, "inventory", "i", nil, "Ansible inventory `PATH`")
 	addConfigFlag(cmd, &configPaths)
-	cmd.AddCommand(newNarrowRequestCommand(suite), newRedactReplyCommand())
+	cmd.AddCommand(newNodeScopeCommand(suite), newNarrowRequestCommand(suite), newRedactReplyCommand())
+	return cmd
+}
+
+// newNodeScopeCommand returns the hidden command that reports a node's stage and roles, which decide the secrets that it
+// gets. The playbook calls it on the node, with the arguments that "observe" gets there.
+func newNodeScopeCommand(suite checks.Suite) *cobra.Command {
+	var opts observe.Options
+	cmd := &cobra.Command{
+		Use:    "scope --as NAME [SUBJECT… | CHECK…]",
+		Short:  "Print the scope in which this node would run the request on standard input",
+		Args:   cobra.ArbitraryArgs,
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, names []string) error {
+			var err error
+			if opts.FleetRequest, err = fleetproto.ReadRequest(cmd.InOrStdin()); err != nil {
+				return err
+			}
+
+			ctx, cancel := app.WithDeadline(cmd.Context(), opts.Deadline)
+			defer cancel()
+			observer, err := observe.NewObserver(ctx, newCommandEnv(cmd, suite), opts, names)
+			if err != nil {
+				return err
+			}
+			return json.NewEncoder(cmd.OutOrStdout()).Encode(observer.Scope())
+		},
+	}
+
+	addProbeFlags(cmd, suite, &opts)
+	addDebugFlag(cmd)
 	return cmd
 }
 
 // newNarrowRequestCommand returns the hidden command that reduces the fleet request on standard input to what one node
-// needs. The playbook calls it on the control node, with the arguments that "observe" or "listen" gets on that node.
+// needs. The playbook calls it on the control node, with the arguments that "observe" gets on that node.
 func newNarrowRequestCommand(suite checks.Suite) *cobra.Command {
 	var opts observe.Options
-	var isForListener bool
 	cmd := &cobra.Command{
 		Use:    "narrow --as NAME [SUBJECT… | CHECK…]",
 		Short:  "Print the request for one node, with only the secrets that its checks need",
@@ -52,9 +81,6 @@ func newNarrowRequestCommand(suite checks.Suite) *cobra.Command {
 			var err error
 			if opts.FleetRequest, err = fleetproto.ReadRequest(cmd.InOrStdin()); err != nil {
 				return err
-			}
-			if isForListener {
-				names = []string{network.TranslationCheck.ID}
 			}
 
 			request, err := observe.NarrowRequest(suite, opts, names)
@@ -67,7 +93,6 @@ func newNarrowRequestCommand(suite checks.Suite) *cobra.Command {
 
 	addProbeFlags(cmd, suite, &opts)
 	addDebugFlag(cmd)
-	cmd.Flags().BoolVar(&isForListener, "listener", false, "Print the request for the listener of fleet --listen")
 	return cmd
 }
 

@@ -90,7 +90,9 @@ func (v probingNode) exclusionOf(
 		return exclusion{} // This includes the control node, which has the files of a new certificate.
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
 		return exclusion{reason: "this machine is not a node of the platform", isForOthers: true}
-	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope), v.triesSetting(check, scope):
+	case v.waitsToBeNamed(check, scope):
+		return exclusion{reason: "with a list of names, this runs before the installation only if you name it"}
+	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope):
 		return exclusion{}
 	case check.Wants != nil && soleserver.MayBe(scope, v.Node) && !check.Wants.Given(scope):
 		return notConfigured(check.Wants)
@@ -103,18 +105,17 @@ func (v probingNode) exclusionOf(
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are
-// unknown. Such a check runs, but its problems are guesses. For a check that needs a setting, see [probingNode.triesSetting].
+// unknown. Such a check runs, but its problems are guesses.
 func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
 		soleserver.Node(v.Node).Has(check.Components...)
 }
 
-// triesSetting reports whether a node of a list of names tries what the configuration names for some role, such as a
-// bucket. What a flag asks for, such as a benchmark, is too costly for every node, and runs only if its check is named.
-func (v probingNode) triesSetting(check *checks.Check, scope checks.Scope) bool {
-	hasSecrets, _ := soleserver.HasEverySecret.Value(scope)
-	return hasSecrets && check.Wants != nil && soleserver.IsOneOfListed(scope, v.Node) &&
-		check.Wants.About().Flag == "" && check.Wants.Given(scope)
+// waitsToBeNamed reports whether the check would try a setting for some components, such as a bucket, on a listed node
+// before the installation. The setting's secrets must not go to a node on a guess, not even to the only one of the list.
+func (v probingNode) waitsToBeNamed(check *checks.Check, scope checks.Scope) bool {
+	return scope.Topology.HostList != nil && v.Phase == checks.Preinstall &&
+		len(check.Components) > 0 && check.Wants != nil && check.Wants.Given(scope)
 }
 
 // scenarioSkipReason returns why the check does not apply to the platform's scenario, or "" if it applies.

@@ -40,8 +40,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 			}
 		}
 		failsEveryRole := finding.Marks.Has(mark.FailsEveryRole)
-		mayBeAvoided := finding.Marks.Has(mark.OtherNodeMayServe) && !c.run.Asked.IsNamed(check.ID)
-		if mayNeed[finding.Vantage] && !failsEveryRole || mayBeAvoided {
+		if mayNeed[finding.Vantage] && !failsEveryRole {
 			*finding = soleserver.ForRoles(c.run.Scope, *finding, check.Components...)
 		}
 		if skipsEachTarget {

@@ -160,9 +160,7 @@ func NewPlan(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
 	timeout time.Duration,
 ) Plan {
-	scope = withPhasesOfStages(scope)
-	selection = selection.withStageChecks(suite, scope)
-	scope = scope.WithSelectedChecks(selection.examines)
+	selection, scope = PreparePlanning(suite, selection, scope)
 	timerDelays := timerdelay.Start()
 	defer timerDelays.Stop()
 
@@ -202,6 +200,13 @@ func NewPlan(
 		}
 	}
 	return plan
+}
+
+// PreparePlanning returns the selection and the scope with which [NewPlan] chooses the probes and lists their targets.
+func PreparePlanning(suite checks.Suite, selection Selection, scope checks.Scope) (Selection, checks.Scope) {
+	scope = withPhasesOfStages(scope)
+	selection = selection.withStageChecks(suite, scope)
+	return selection, scope.WithSelectedChecks(selection.examines)
 }
 
 // RequiredProbes returns the probes of the module's checks that are selected and apply to the scope's own node.

@@ -28,6 +28,31 @@ func TestNodeOfAFleetProbesNoTools(t *testing.T) {
 	assert.Contains(t, summarizeFindings(findings), "skip control.ansible control.example.com")
 }
 
+func TestUnverifiedHostKeysHaveOneFix(t *testing.T) {
+	inventory, err := platform.ParseInventory("inventory", strings.NewReader(
+		"[mtaServers]\na.example.com ansible_host=10.0.0.1 ansible_port=2222\nb.example.com\n"))
+	require.NoError(t, err)
+	scope := controlNodeScope(t)
+	scope.Topology = inventory.Topology()
+
+	visit := Visit{
+		Why:      "the SSH host key is not verified, so the node did not get the secrets that its checks need",
+		Withheld: []string{"--ssh-common-args"},
+	}
+	FleetVisits.Set(&scope.Inputs, map[string]Visit{"a.example.com": visit, "b.example.com": visit})
+
+	findings := checkstest.ObserveAndJudge(t, Module, scope, healthyControlNode().host())
+	assert.Subset(t, summarizeFindings(findings), []string{"unknown control.nodes a.example.com", "unknown control.nodes b.example.com"})
+	for _, finding := range findings {
+		switch finding.Check {
+		case sshCheck:
+			assert.Contains(t, finding.Message.String(), "Ansible logged in")
+		case FleetNodesCheck:
+			assert.Regexp(t, `(?s)=ask -p 2222 root@10.0.0.1 true.*=ask root@b.example.com true`, finding.Remedy.String())
+		}
+	}
+}
+
 func TestListOfNamesTestsOnlyTheLoginsThatFailed(t *testing.T) {
 	list, err := platform.ReadInventory("a.example.com,b.example.com,c.example.com")
 	require.NoError(t, err)

@@ -58,10 +58,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 	}
 
+	unverified := listUnverifiedNodes(observations)
 	for result := range fleetVisitProbe.Results(observations) {
 		// Up to version 0.4.0, fleet also visited 127.0.0.1.
 		if _, isNode := scope.Topology.Node(result.Target.Name); isNode || !xnetip.IsLocalhost(result.Target.Name) {
-			findings = append(findings, withVisitHeadline(judgeFleetVisit(scope, result, refusals), result.Target.Ask))
+			findings = append(findings, withVisitHeadline(judgeFleetVisit(scope, result, refusals, unverified), result.Target.Ask))
 		}
 	}
 	return append(findings, judgeUnprivilegedVisits(scope, observations)...), nil

@@ -53,6 +53,14 @@ var unsupportedAnsibleFlags = []string{
 // hostVarTable holds inventory variables, keyed by variable name and then by host name.
 type hostVarTable map[string]map[string]platform.InventoryVar
 
+func newHostVarTable(inventory *platform.Inventory) hostVarTable {
+	hostVars := hostVarTable{}
+	for _, key := range slices.Concat(supportedHostVars, unsupportedHostVars) {
+		hostVars[key] = inventory.VarByHost(key)
+	}
+	return hostVars
+}
+
 // loginTargets returns the inventory's nodes, or none if this machine is not a control node.
 // The control node itself is included if it is in the inventory, because Ansible also reaches it through SSH.
 // After "carbonio-check fleet", only the nodes that Ansible tried to run on are included.
@@ -68,11 +76,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 		return nil, nil
 	}
 
-	hostVars := hostVarTable{}
-	for _, key := range slices.Concat(supportedHostVars, unsupportedHostVars) {
-		hostVars[key] = inventory.VarByHost(key)
-	}
-
+	hostVars := newHostVarTable(inventory)
 	visits, isFleetRun := FleetVisits.Value(scope)
 	visitsByLowerName := map[string]Visit{}
 	for name, visit := range visits {
@@ -114,7 +118,7 @@ func (p loginParams) withFleetVisit(visit Visit) loginParams {
 	switch {
 	case visit.Silent > 0:
 		p.KnownState = loginAnsibleTimedOut
-	case visit.Why == "" && len(p.Unsupported) > 0:
+	case (visit.Why == "" || visit.hasUnverifiedHostKey()) && len(p.Unsupported) > 0:
 		p.KnownState = loginDoneByAnsible
 	}
 	return p

@@ -65,6 +65,21 @@ func acceptHostKeysRemedy(logins ...loginParams) checks.Remedy {
 		RunHere("%s", shell.Join("; \\\n", commands...))
 }
 
+// verifyHostKeysRemedy is like [acceptHostKeysRemedy] for a control node whose ssh may accept any key without a question.
+func verifyHostKeysRemedy(scope checks.Scope, nodes []string) checks.Remedy {
+	var hostVars hostVarTable
+	if inventory := scope.Topology.InventoryOrList(); inventory != nil {
+		hostVars = newHostVarTable(inventory)
+	}
+	commands := xslices.Map(nodes, func(node string) shell.Command {
+		return shell.Commandf("ssh -o StrictHostKeyChecking=ask %s true", ansibleConfig{}.loginParamsFor(node, hostVars).sshDestination())
+	})
+
+	return checks.Fixf("Log in once with ssh, and verify the fingerprint of the host key before you accept it. "+
+		"First remove any UserKnownHostsFile=/dev/null from ansible.cfg, the inventory and ~/.ssh/config.").
+		RunHere("%s", shell.Join("; \\\n", commands...))
+}
+
 func forgetHostKeyRemedy(params loginParams) checks.Remedy {
 	forget := shell.Commandf("ssh-keygen -R %s", params.Host)
 	if params.hasOwnPort() {

@@ -73,7 +73,9 @@ var oldPythonErrorPattern = lazyregexp.New(`future feature annotations is not de
 // observations of releases up to 0.4.0 hold.
 var requireTTYPattern = lazyregexp.New(`\(requiretty\)|you must have a tty to run sudo`)
 
-func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams], refusals rootRefusals) checks.Finding {
+func judgeFleetVisit(
+	scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams], refusals rootRefusals, unverified []string,
+) checks.Finding {
 	node := result.Target.Name
 	if _, ok := result.Data(); ok {
 		return FleetNodesCheck.Pass(result, node, "the checks ran on %s", node)
@@ -87,6 +89,11 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			CausedBy(sshCheck.Ref(node)).
 			WithRemedy(refusals.remedy(node))
+	case visit.hasUnverifiedHostKey():
+		return FleetNodesCheck.Unknown(result, node,
+			"%s was not checked, because its checks need secrets and its SSH host key is not verified", node).
+			Want("the host key in known_hosts").
+			WithRemedy(verifyHostKeysRemedy(scope, unverified))
 	case oldPythonErrorPattern.MatchString(visit.Why):
 		return FleetNodesCheck.Unknown(result, node, "Python on %s is too old for the control node's Ansible version", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
@@ -204,6 +211,23 @@ var sshFailurePattern = lazyregexp.New(`Failed to connect to the host via ssh|Ma
 
 // failedAtLogin reports whether ssh could not log in, as opposed to a later failure such as that of sudo.
 func (v Visit) failedAtLogin() bool { return sshFailurePattern.MatchString(v.Why) }
+
+// hasUnverifiedHostKey reports whether the action plugin has logged in, but has kept back the node's secrets.
+func (v Visit) hasUnverifiedHostKey() bool {
+	return strings.Contains(v.Why, "the SSH host key is not verified")
+}
+
+// listUnverifiedNodes returns the nodes for which [Visit.hasUnverifiedHostKey] holds. They get the same fix, so that the
+// report shows them as one problem.
+func listUnverifiedNodes(observations checks.Observations) []string {
+	var nodes []string
+	for result := range fleetVisitProbe.Results(observations) {
+		if result.Target.Ask.hasUnverifiedHostKey() {
+			nodes = append(nodes, result.Target.Name)
+		}
+	}
+	return nodes
+}
 
 // deniedUserPattern captures the user in ssh's refusal, who may come from ansible.cfg or ssh's own configuration.
 var deniedUserPattern = lazyregexp.New(`([\w.-]+)@\S+: Permission denied`)

@@ -5,10 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/s3host"
-	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
@@ -25,9 +22,6 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	for _, bucket := range buckets {
 		findings = append(findings, bucket.judge(scope)...)
-	}
-	if scope.Topology.HostList != nil {
-		markAvoidableProblems(scope, findings)
 	}
 
 	for result := range carbonioProbe.Results(observations) {
@@ -55,28 +49,6 @@ func markChosenStyle(buckets []bucketResult, findings []checks.Finding) {
 
 		for i := range findings {
 			findings[i].Marks.SetCaveat(caveat)
-		}
-	}
-}
-
-// markAvoidableProblems marks the problems of the nodes that cannot use a bucket, and need not become mailstores. It
-// marks none if no node can use all buckets. A node that has not tried them may be able to.
-func markAvoidableProblems(scope checks.Scope, findings []checks.Finding) {
-	isUnable := map[string]bool{}
-	for _, finding := range findings {
-		if finding.Status == checks.Fail || finding.Status == checks.Unknown {
-			isUnable[finding.Vantage] = true
-		}
-	}
-	if xslices.All(scope.Topology.Nodes, func(node platform.Node) bool { return isUnable[node.Name] }) {
-		return
-	}
-
-	for i := range findings {
-		finding := &findings[i]
-		isProblem := finding.Status != checks.Pass && finding.Status != checks.Skip
-		if isProblem && isUnable[finding.Vantage] && !isMailstore(scope, finding.Vantage) {
-			finding.Marks.Add(mark.OtherNodeMayServe)
 		}
 	}
 }

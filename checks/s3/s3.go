@@ -196,9 +196,8 @@ var endpointCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
 	Limits: []string{
-		"With a list of names, every node tries a configured bucket before the installation. The checks fail only if no node " +
-			"can use it, or if you name them, as in \"fleet s3\". With --phase preinstall, or if the other nodes come from " +
-			"/etc/hosts, they run only if you name them.",
+		"Before the installation, a list of names or /etc/hosts does not show which nodes become mailstores. The checks then " +
+			"run only if you name them, as in \"fleet s3\", and every node gets the keys.",
 		"On Amazon S3, the requests go to the host of the bucket's region. That is another host than the endpoint if you name " +
 			"the global endpoint, an older form of the name, or another region than the endpoint's.",
 	},

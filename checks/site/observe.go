@@ -48,6 +48,11 @@ func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandP
 	var targets []checks.Target[commandParams]
 	for _, entry := range selectedEntries(scope) {
 		if entry.RunsOn(scope.Node(scope.Self().Node)) {
+			// The node may have discovered a role since the control node chose its commands.
+			if len(entry.Command) == 0 {
+				return nil, fmt.Errorf("the control node did not send the command of %s", entry.Name)
+			}
+
 			params := commandParams{Program: entry.Command[0], Timeout: entry.Timeout, entry: entry}
 			targets = append(targets, checks.Target[commandParams]{Name: entry.Name, Ask: params})
 		}

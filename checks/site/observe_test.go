@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
 func TestLongTextOfAFailedCommandIsKept(t *testing.T) {
@@ -39,4 +40,13 @@ func TestLongTextOfAFailedCommandIsKept(t *testing.T) {
 			require.Equal(t, test.want, data.Details)
 		})
 	}
+}
+
+func TestCommandThatTheControlNodeKeptBackIsAnError(t *testing.T) {
+	scope := checks.Scope{Settings: checks.Settings{}, Vantages: []checks.Vantage{{Node: "mta1"}}}
+	scope.Topology.Nodes = []platform.Node{{Name: "mta1"}}
+	siteCommandsSetting.Set(scope.Settings, []Entry{{Name: "relay", Nodes: []string{"mta1"}}})
+
+	_, err := commandTargets(scope, checks.Host{})
+	require.ErrorContains(t, err, "did not send the command of relay")
 }

@@ -6,7 +6,8 @@ on the node, with the functions in the role's file node.sh. A run takes these SS
 1. Find the program and create the run's directory. This is a separate command so that a login
    that hangs can be given up long before the deadline.
 2. Copy the program, unless it is installed or was kept.
-3. Run the program and clean up.
+3. If the request holds secrets, ask the program for the node's stage and roles.
+4. Run the program and clean up.
 
 A task has these arguments:
 
@@ -17,7 +18,8 @@ output     the file on the control node that receives the program's output
 clean_up   whether to clean up after a successful step. A failed step always cleans up
 
 The request is not an argument, because it may hold secrets and Ansible can log arguments.
-The program on the control node decides which of these secrets a node gets.
+The program on the control node decides which of these secrets a node gets, and ssh
+decides whether the node's host key is verified.
 Tasks set "timeout: 0", because the plugin limits each command itself.
 """
 
@@ -48,11 +50,20 @@ SHORT_COMMAND_SECONDS = 120
 # The time that a node gets after the deadline to send its results, and again to clean up.
 GRACE_SECONDS = 15
 
+# The check control.nodes recognises this message by its first words.
+UNVERIFIED_KEY_MESSAGE = (
+    "the SSH host key is not verified, so the node did not get the secrets that its checks need; "
+    "verify and store the key with ssh -o StrictHostKeyChecking=ask"
+)
+
 # sudo's "sorry, you must have a tty to run sudo". Its translations keep these two words, in either order.
 # The pattern must not match "no tty present and no askpass program specified", which is about a password.
 REQUIRETTY_PATTERN = re.compile(r"^sudo: (?=.*tty)(?=.*sudo)", re.IGNORECASE | re.MULTILINE)
 # The form of a name, an address or a number. It excludes lists, mappings and templates, which may hold anything.
 PLAIN_VALUE = re.compile(r"[^\[{}\n]{0,255}")
+# The lines in the output of "ssh -G" that say whether ssh accepts an unknown host key, and where it stores that key.
+ACCEPTS_UNKNOWN_KEYS_PATTERN = re.compile(r"^stricthostkeychecking (false|no|accept-new)$", re.MULTILINE)
+KNOWN_HOSTS_FILES_PATTERN = re.compile(r"^userknownhostsfile (?!none$)(.+)$", re.MULTILINE)
 
 # A Reply is the result of one shell function.
 Reply = collections.namedtuple("Reply", "stdout stderr status")
@@ -97,6 +108,8 @@ class ActionModule(ActionBase):
         try:
             if self.request.get("needs_known_host_keys"):
                 self.require_known_host_key()
+            else:
+                self.keep_unknown_host_key_unknown()
             steps[self._task.args["step"]]()
         except (AnsibleError, NodeTimeout, OSError) as error:
             result.update(describe_failure(error))
@@ -147,10 +160,11 @@ class ActionModule(ActionBase):
         self.complete_inventory()
         self.prepare()
         self.announce("checks")
+        request = self.narrow_request()
         # At its deadline the program exits and prints the results so far. Status 130 means that it was interrupted.
         seconds = self.seconds_left()
-        call = self.program_call(self.narrow_request(), "observe", f"--deadline={seconds}s")
-        self.finish_step(call, seconds + GRACE_SECONDS, good_statuses=(0, 130))
+        arguments = ["observe", "--brief", *self.node_arguments(f"--deadline={seconds}s")]
+        self.run_program(request, arguments, seconds + GRACE_SECONDS, good_statuses=(0, 130))
         self.redact_output()
 
     def listen(self):
@@ -159,8 +173,8 @@ class ActionModule(ActionBase):
         self.announce("ports")
         # The deadline makes the listener release its ports even if nobody stops it.
         deadline = f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s"
-        call = self.program_call(self.narrow_request("--listener"), "listen", deadline, self.directory)
-        self.finish_step(call, min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS))
+        arguments = ["listen", "--brief", *self.node_arguments(deadline, self.directory)]
+        self.run_program(self.public_request(), arguments, min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS))
 
     def stop_listening(self):
         self.finish_step(["stop_listener", self.directory], self.seconds_to_finish())
@@ -168,8 +182,8 @@ class ActionModule(ActionBase):
     def benchmark(self):
         self.announce("benchmark")
         # The request holds only the keys of the measured bucket. The statuses 1 and 3 are verdicts.
-        call = self.program_call(self.request, "s3bench", "--output=json")
-        self.finish_step(call, self.total_seconds, good_statuses=(0, 1, 3))
+        arguments = ["s3bench", "--brief", *self.node_arguments("--output=json")]
+        self.run_program(self.request, arguments, self.total_seconds, good_statuses=(0, 1, 3))
 
     def clean_up(self):
         self.directory_state = "left"
@@ -212,30 +226,44 @@ class ActionModule(ActionBase):
         if result["rc"] != 0:
             raise AnsibleError("could not copy the program to the node: " + describe_output(result))
 
-    def program_call(self, request, command, *arguments):
-        return [
-            "run_program", encode_request(request), self.directory,
-            self.program, command, "--brief", *self.node_arguments(*arguments),
-        ]
+    def run_program(self, request, arguments, seconds, good_statuses=(0,)):
+        """Runs the program as the step's main call. This is the only way in which a secret reaches a node."""
+        with self.verified_connection() if request.get("private") else contextlib.nullcontext():
+            self.finish_step(self.program_call(request, arguments), seconds, good_statuses)
+
+    def program_call(self, request, arguments):
+        return ["run_program", encode_request(request), self.directory, self.program, *arguments]
 
     def node_arguments(self, *arguments):
         return ["--as", self.task_vars["inventory_hostname"], *arguments, *self._task.args.get("arguments", [])]
 
-    def narrow_request(self, *flags):
-        """Returns the request with only the secrets that this step needs on this node."""
+    def public_request(self):
+        """Returns the request without secrets."""
         if not self.request.get("private"):
             return self.request
-        return json.loads(self.run_on_control_node("narrow", *self.node_arguments(*flags)))
+        return json.loads(self.run_on_control_node(self.request, "narrow"))
+
+    def narrow_request(self):
+        """Returns the request with only the secrets that this node's checks use, which depends on what is installed there."""
+        if not self.request.get("private"):
+            return self.request
+
+        seconds = self.seconds_left()
+        call = self.program_call(self.public_request(), ["brief", "scope", *self.node_arguments(f"--deadline={seconds}s")])
+        (reply,) = self.call_functions("Find the installed components", seconds + GRACE_SECONDS, [call])
+
+        scope = base64.b64encode(successful_output(reply).encode(errors="replace")).decode()
+        return json.loads(self.run_on_control_node({**self.request, "node_scope": scope}, "narrow", *self.node_arguments()))
 
     def redact_output(self):
         """Removes the secrets from the saved output. The node cannot do that for those that it did not get."""
         if self.request.get("private") and "output" in self._task.args:
-            self.run_on_control_node("redact", "--", self._task.args["output"])
+            self.run_on_control_node(self.request, "redact", "--", self._task.args["output"])
 
-    def run_on_control_node(self, *arguments):
-        """Runs a subcommand of "carbonio-check brief" with the whole request, and returns its output."""
+    def run_on_control_node(self, request, *arguments):
+        """Runs a subcommand of "carbonio-check brief" with the request, and returns its output."""
         command = [os.path.expanduser(self.variable("carbonio_check_program")), "brief", *map(str, arguments)]
-        result = subprocess.run(command, input=encode_request(self.request), capture_output=True, encoding="utf-8", check=False)
+        result = subprocess.run(command, input=encode_request(request), capture_output=True, encoding="utf-8", check=False)
         return successful_output(Reply(result.stdout, result.stderr, result.returncode))
 
     def clean_up_call(self):
@@ -277,8 +305,61 @@ class ActionModule(ActionBase):
         if self._connection.transport != "ssh":
             raise AnsibleError(f"--unattended logs in only with ssh, so remove ansible_connection={self._connection.transport}")
 
+        self.override_ssh_options("-o", "StrictHostKeyChecking=yes")
+
+    def keep_unknown_host_key_unknown(self):
+        """Keeps ssh from storing a host key that it accepts unseen. That key would pass for a verified one from then on."""
+        if self._connection.transport != "ssh":
+            return
+
+        # With -G, ssh prints the options in effect, and does not connect. A wrapper of ssh may refuse that.
+        options = ""
+        with self.restoring_ssh_options(), contextlib.suppress(AnsibleError), time_limit("Log in", self.seconds_to_finish()):
+            self.override_ssh_options("-G")
+            options = self._connection.exec_command("true", sudoable=False)[1].decode(errors="replace")
+
+        # ssh reads all of these files, and writes to the first.
+        files = KNOWN_HOSTS_FILES_PATTERN.search(options)
+        if files and ACCEPTS_UNKNOWN_KEYS_PATTERN.search(options):
+            self.override_ssh_options("-o", "UserKnownHostsFile=/dev/null " + files[1])
+
+    @contextlib.contextmanager
+    def verified_connection(self):
+        """Makes the commands in the enclosed block fail, before they send anything, unless ssh knows the node's host key."""
+        transport = self._connection.transport
+        if transport == "local":
+            yield
+            return
+        if transport != "ssh":
+            raise AnsibleError(f"the node's checks need secrets, which are sent only with ssh, so remove ansible_connection={transport}")
+
+        with self.restoring_ssh_options():
+            # A shared connection may have been opened without the verification. -S overrides the user's -S, but only as the
+            # last one, and means something else to sftp. A lower LogLevel would hide ssh's reason.
+            self.override_ssh_options(
+                "-o", "StrictHostKeyChecking=yes", "-o", "NoHostAuthenticationForLocalhost=no",
+                "-o", "ControlPath=none", "-o", "LogLevel=ERROR",
+            )
+            self._connection.set_option("ssh_extra_args", (self._connection.get_option("ssh_extra_args") or "") + " -S none")
+            try:
+                yield
+            except AnsibleError as error:
+                if "Host key verification failed" not in str(error):
+                    raise
+                raise AnsibleError(UNVERIFIED_KEY_MESSAGE) from None
+
+    def override_ssh_options(self, *arguments):
         # ssh uses the first value of an option, and Ansible puts ssh_args first.
-        self._connection.set_option("ssh_args", "-o StrictHostKeyChecking=yes " + (self._connection.get_option("ssh_args") or ""))
+        self._connection.set_option("ssh_args", f"{shlex.join(arguments)} {self._connection.get_option('ssh_args') or ''}")
+
+    @contextlib.contextmanager
+    def restoring_ssh_options(self):
+        saved = {name: self._connection.get_option(name) for name in ("ssh_args", "ssh_extra_args")}
+        try:
+            yield
+        finally:
+            for name, value in saved.items():
+                self._connection.set_option(name, value)
 
     def call_functions(self, activity, seconds, calls):
         """Calls functions of node.sh in one SSH command, and returns a Reply for each call."""

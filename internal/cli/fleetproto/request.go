@@ -4,8 +4,9 @@
 // output with its observations, compressed and in base64 ([WriteObservations]). Both directions pass through
 // Ansible, which evaluates any text that looks like a template, so free text never travels unencoded.
 //
-// A node gets only the secrets that its probes need ([Request.Narrow]). It cannot remove the others from its
-// observations, so the control node does that ([Request.RedactReply]).
+// If there are secrets, a node first gets the request without them, and replies with its scope. It then gets only the
+// secrets that its probes use in that scope ([Request.Narrow]). It cannot remove the others from its observations, so the
+// control node does that ([Request.RedactReply]).
 package fleetproto
 
 import (
@@ -41,9 +42,8 @@ type Request struct {
 	Inventory *platform.Inventory `json:"-"` // See [encodedRequest].
 	Config    config.Portable     `json:"config,omitzero"`
 	Secrets   []ResolvedSecret    `json:"secrets,omitempty"`
-	// HasPrivateParts is set if the request holds secrets or site commands from the configuration. The playbook then
-	// sends each node only the result of [Request.Narrow].
-	HasPrivateParts bool `json:"private,omitempty"`
+	// NodeScope is the JSON form of the scope that one node has reported. The playbook adds it on the control node.
+	NodeScope []byte `json:"node_scope,omitempty"`
 	// Variables is nil if the inventory's files tell all that the checks need.
 	Variables *WantedVariables `json:"variables,omitempty"`
 	// NotNodes lists the inventory's hosts, such as localhost, on which the playbook must run nothing.
@@ -78,6 +78,9 @@ type encodedRequest struct {
 	requestFields
 	// Inventory is JSON in base64. In plain text, Ansible would fill in its templates, also with values from a vault.
 	Inventory []byte `json:"inventory"`
+	// IsPrivate is set if the request holds secrets or site commands. The playbook narrows such a request for each node, and
+	// sends one only to a node whose SSH host key is verified.
+	IsPrivate bool `json:"private,omitempty"`
 	// Additions holds the fields of the inventory that the action plugin has found.
 	Additions json.RawMessage `json:"additions,omitempty"`
 }
@@ -91,7 +94,11 @@ func (r Request) MarshalJSON() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(encodedRequest{requestFields: requestFields(r), Inventory: inventory})
+	return json.Marshal(encodedRequest{
+		requestFields: requestFields(r),
+		Inventory:     inventory,
+		IsPrivate:     len(r.Secrets) > 0 || len(r.Config.Commands) > 0,
+	})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -153,13 +160,12 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 	}
 
 	request := &Request{
-		RunID:           runner.NewID(),
-		Program:         program,
-		Inventory:       inventory,
-		Config:          portable,
-		Secrets:         resolved,
-		HasPrivateParts: len(resolved) > 0 || len(portable.Commands) > 0,
-		NotNodes:        hostsThatAreNoNodes(inventory),
+		RunID:     runner.NewID(),
+		Program:   program,
+		Inventory: inventory,
+		Config:    portable,
+		Secrets:   resolved,
+		NotNodes:  hostsThatAreNoNodes(inventory),
 	}
 	if hasValuesOnlyAnsibleCanRead(inventory) {
 		request.AskAnsibleForVariables()

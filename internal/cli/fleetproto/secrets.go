@@ -55,37 +55,39 @@ func (r *Request) LookupSecret(ref platform.SecretRef) (string, error) {
 	return "", fmt.Errorf("the control node did not send %s", ref)
 }
 
-// Narrow returns the request for one node, with only the secrets and site commands that the selected checks need there.
-// The scopes are those that the node may turn out to have, such as one for each phase.
-func (r *Request) Narrow(suite checks.Suite, selection runner.Selection, scopes []checks.Scope) (*Request, error) {
-	var neededRefs []platform.SecretRef
-	neededCommands := map[string][][]byte{}
+// WithoutSecrets returns the request without any secret or site command. A command may contain a password.
+func (r *Request) WithoutSecrets() *Request {
+	public := *r
+	public.Secrets, public.Config.Commands, public.NodeScope = nil, nil, nil
+	return &public
+}
 
-	for _, scope := range scopes {
-		scope = scope.WithSelectedChecks(selection.Has)
-		for _, module := range suite.Modules() {
-			for _, probe := range runner.RequiredProbes(module, selection, scope) {
-				neededRefs = append(neededRefs, secrets.FindRefsOfProbe(probe, scope)...)
-			}
-		}
+// Narrow returns the request for the scope's own node, with only the secrets and site commands that the selected checks
+// use there.
+func (r *Request) Narrow(suite checks.Suite, selection runner.Selection, scope checks.Scope) (*Request, error) {
+	selection, scope = runner.PreparePlanning(suite, selection, scope)
 
-		for _, probe := range runner.RequiredProbes(site.Module, selection, scope) {
-			commands, err := probe.Plan(scope, checks.Host{})
-			if err != nil {
-				return nil, err
-			}
-			for _, command := range commands {
-				neededCommands[command.Target.Name] = r.Config.Commands[command.Target.Name]
-			}
+	var usedRefs []platform.SecretRef
+	for _, module := range suite.Modules() {
+		for _, probe := range runner.RequiredProbes(module, selection, scope) {
+			usedRefs = append(usedRefs, secrets.FindRefsOfProbe(probe, scope)...)
 		}
 	}
 
-	narrowed := *r
-	narrowed.Config.Commands = neededCommands
-	narrowed.Secrets = xslices.Filter(r.Secrets, func(secret ResolvedSecret) bool {
-		return slices.Contains(neededRefs, secret.Ref)
-	})
-	return &narrowed, nil
+	narrowed := r.WithoutSecrets()
+	narrowed.Secrets = xslices.Filter(r.Secrets, func(secret ResolvedSecret) bool { return slices.Contains(usedRefs, secret.Ref) })
+
+	narrowed.Config.Commands = map[string][][]byte{}
+	for _, probe := range runner.RequiredProbes(site.Module, selection, scope) {
+		commands, err := probe.Plan(scope, checks.Host{})
+		if err != nil {
+			return nil, err
+		}
+		for _, command := range commands {
+			narrowed.Config.Commands[command.Target.Name] = r.Config.Commands[command.Target.Name]
+		}
+	}
+	return narrowed, nil
 }
 
 // RedactReply removes all secrets of the request from a node's observations, and reports whether it changed any.

@@ -121,10 +121,6 @@ func Observe(
 		env.Warn(leftovers...)
 		return runner.MergedRun{}, app.ExitInterrupted
 	}
-	var secretsNotes []string
-	if len(nodes) > 0 {
-		secretsNotes = describeSharedSecrets(env.Suite, opts.Probes, request, loaded.Settings, play.Subjects)
-	}
 	addLoginOptions(visits, play.Inventory, play.Ansible)
 
 	controlCtx, cancel := controlNodeContext(ctx, play.Time-time.Since(started))
@@ -147,7 +143,7 @@ func Observe(
 	}
 	// The nodes' own times lack Ansible's work, and come from clocks that may be wrong.
 	record.Run.Started, record.Run.Took = started.UTC(), time.Since(started)
-	record.Notes = slices.Concat(secretsNotes, record.Notes, playbookNotes, leftovers)
+	record.Notes = slices.Concat(record.Notes, playbookNotes, leftovers)
 
 	loaded.ApplyTo(&record.Scope)
 	return record, nil

@@ -68,23 +68,3 @@ func TestListedNodesThatDiscoverDifferentRolesRaiseNoAlarm(t *testing.T) {
 		assert.Equal(t, []string{"unknown directory.serverid"}, entries)
 	})
 }
-
-func TestListedNodeGetsTheSecretsOfEveryRoleUnlessItIsNew(t *testing.T) {
-	suite := newTestEnv(t).Suite
-	request := newRequestWithSecrets(t, suite)
-
-	var err error
-	request.Inventory, err = platform.ReadInventory("a.example.com,b.example.com")
-	require.NoError(t, err)
-
-	for phase, want := range map[checks.Phase]string{"": "s3 s3key ldap postgres mesh", checks.Preinstall: ""} {
-		narrowed, err := NarrowRequest(suite, Options{NodeName: "a.example.com", Phase: phase, FleetRequest: request}, nil)
-		require.NoError(t, err)
-
-		var sent []string
-		for _, secret := range narrowed.Secrets {
-			sent = append(sent, string(secret.Value))
-		}
-		assert.ElementsMatch(t, strings.Fields(want), sent, phase)
-	}
-}

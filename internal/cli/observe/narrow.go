@@ -1,18 +1,23 @@
 package observe
 
 import (
+	"encoding/json"
+	"errors"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
-	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
-// NarrowRequest returns opts.FleetRequest with only the secrets that the node opts.NodeName needs when it runs the named
-// modules and checks with these options. It runs on the control node, and predicts what [BuildScope] finds on the node.
+// NarrowRequest returns opts.FleetRequest with only the secrets that the node opts.NodeName uses when it runs the named
+// modules and checks with these options. It runs on the control node. A node that has not reported its scope gets none.
 func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetproto.Request, error) {
+	request := opts.FleetRequest
+	if request.NodeScope == nil {
+		return request.WithoutSecrets(), nil
+	}
+
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
@@ -25,46 +30,35 @@ func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetprot
 		return nil, err
 	}
 
-	scope := checks.Scope{Topology: opts.FleetRequest.Inventory.Topology(), Release: platform.Newest}
+	scope, err := readNodeScope(opts)
+	if err != nil {
+		return nil, err
+	}
 	loaded.ApplyTo(&scope)
 	setFleetInputs(&scope.Inputs, opts)
-	if opts.Phase == checks.Upgrade {
-		// The error is ignored, because the node reports it.
-		scope.Upgrade, _ = platform.ParseRelease(opts.UpgradeTo)
+	return request.Narrow(suite, config.WithoutSkipped(suite, scope, selection), scope)
+}
+
+// readNodeScope returns the scope that the node has reported. A compromised node could claim anything, so the user's
+// statements take precedence: the node's name, the roles in an inventory, and --phase preinstall.
+func readNodeScope(opts Options) (checks.Scope, error) {
+	var scope checks.Scope
+	if err := json.Unmarshal(opts.FleetRequest.NodeScope, &scope); err != nil || len(scope.Vantages) != 1 {
+		return checks.Scope{}, errors.New("the node's output does not describe its installation")
 	}
 
+	stated := opts.FleetRequest.Inventory.Topology()
+	self := &scope.Vantages[0]
+	self.IsRemote = false
 	// A node that is not in the inventory keeps an empty name, for which no probe of the platform runs.
-	nodeName, _ := findNodeName(scope.Topology, strings.ToLower(opts.NodeName))
-
-	var scopes []checks.Scope
-	for _, phase := range possibleNodePhases(opts.Phase) {
-		scope.Vantages = []checks.Vantage{{Node: nodeName, Phase: phase, Release: scope.Release}}
-		scopes = append(scopes, scope)
-		if phase == checks.Health && scope.Topology.HostList != nil {
-			scopes = append(scopes, withEveryRole(scope))
-		}
+	self.Node, _ = findNodeName(stated, strings.ToLower(opts.NodeName))
+	if opts.Phase == checks.Preinstall {
+		self.Phase = checks.Preinstall
 	}
-	return opts.FleetRequest.Narrow(suite, config.WithoutSkipped(suite, scope, selection), scopes)
-}
 
-// withEveryRole returns the scope with all components on each node, because only the nodes can discover their real ones.
-func withEveryRole(scope checks.Scope) checks.Scope {
-	all := xslices.Map(platform.Components, func(info platform.ComponentInfo) platform.Component { return info.Component })
-
-	scope.Topology.Nodes = xslices.Map(scope.Topology.Nodes, func(node platform.Node) platform.Node {
-		node.Components = all
-		return node
-	})
-	return scope
-}
-
-// possibleNodePhases returns the phases in which a node may be checked for a value of --phase.
-func possibleNodePhases(flag checks.Phase) []checks.Phase {
-	switch flag {
-	case checks.Preinstall:
-		return []checks.Phase{checks.Preinstall}
-	case checks.Health, checks.Upgrade:
-		return []checks.Phase{checks.Health}
+	if stated.HostList != nil {
+		stated.Nodes, stated.Discovery = scope.Topology.Nodes, scope.Topology.Discovery
 	}
-	return []checks.Phase{checks.Preinstall, checks.Health}
+	scope.Topology = stated
+	return scope, nil
 }

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -66,49 +67,119 @@ func newRequestWithSecrets(t *testing.T, suite checks.Suite) *fleetproto.Request
 
 	request, err := fleetproto.NewRequest(suite, "test", []string{"inventory"}, []string{"config.yaml"})
 	require.NoError(t, err)
-	require.True(t, request.HasPrivateParts)
 	return request
+}
+
+// narrowFor returns the request for a node that has reported the scope.
+func narrowFor(t *testing.T, suite checks.Suite, reported checks.Scope, opts Options, names []string) *fleetproto.Request {
+	t.Helper()
+	request := *opts.FleetRequest
+	opts.FleetRequest = &request
+
+	var err error
+	request.NodeScope, err = json.Marshal(reported)
+	require.NoError(t, err)
+
+	narrowed, err := NarrowRequest(suite, opts, names)
+	require.NoError(t, err)
+	return narrowed
+}
+
+// listSent returns the values of the request's secrets, and the names of its site commands.
+func listSent(request *fleetproto.Request) []string {
+	sent := slices.Collect(maps.Keys(request.Config.Commands))
+	for _, secret := range request.Secrets {
+		sent = append(sent, string(secret.Value))
+	}
+	return sent
 }
 
 func TestNodeGetsOnlyTheSecretsThatItsChecksNeed(t *testing.T) {
 	suite := newTestEnv(t).Suite
-	request := newRequestWithSecrets(t, suite)
+	withInventory := newRequestWithSecrets(t, suite)
 
+	const list = "mta1.example.com,mbox1.example.com"
+	var (
+		clean      = checks.Vantage{Phase: checks.Preinstall, Stage: stage.Clean}
+		unfinished = checks.Vantage{Phase: checks.Health, Stage: stage.Unfinished}
+		running    = checks.Vantage{Phase: checks.Health, Stage: stage.Running}
+		mailFlow   = checks.Settings{"--mail-flow": true}
+	)
 	for _, tt := range []struct {
-		node, names string
-		opts        Options
+		list, node, names string
+		opts              Options
+		// vantage and role are what the node reports.
+		vantage checks.Vantage
+		role    platform.Component
 		// want lists the secrets and the site commands.
 		want string
 	}{
-		{node: "mbox1", names: "dns"},
-		{node: "mbox1", names: "s3.bucket", want: "s3 s3key"},
-		{node: "mbox1", names: "s3.volumes s3.throughput"},
-		{node: "mbox1", opts: Options{Phase: checks.Preinstall}, want: "disk s3 s3key"},
-		{node: "mbox1", opts: Options{Phase: checks.Preinstall, Skip: []string{"s3", "site"}}},
-		{node: "mta1", opts: Options{Phase: checks.Preinstall}, want: "relay"},
-		{node: "db1", opts: Options{Phase: checks.Preinstall}},
-		{node: "db1", names: "postgres", want: "postgres"},
-		{node: "db1", names: "postgres", opts: Options{Phase: checks.Upgrade, UpgradeTo: "26.6"}, want: "postgres"},
-		{node: "ldap1", names: "directory", want: "ldap"},
-		{node: "mta1", names: "mesh", want: "mesh"},
-		{node: "mta1", names: "mail"},
-		{node: "mta1", names: "mail", opts: Options{FlagSettings: checks.Settings{"--mail-flow": true}}, want: "mailbox"},
-		{node: "mbox1", names: "mail", opts: Options{FlagSettings: checks.Settings{"--mail-flow": true}}},
-		{node: "other1", opts: Options{Phase: checks.Preinstall}},
-		{node: "stranger"},
+		{node: "mbox1", vantage: running, names: "dns"},
+		{node: "mbox1", vantage: running, names: "s3.bucket", want: "s3 s3key"},
+		{node: "mbox1", vantage: running, names: "s3.volumes s3.throughput"},
+		{node: "mbox1", vantage: clean, want: "disk s3 s3key"},
+		{node: "mbox1", vantage: clean, opts: Options{Skip: []string{"s3", "site"}}},
+		{node: "mta1", vantage: clean, want: "relay"},
+		{node: "db1", vantage: clean},
+		{node: "db1", vantage: running, names: "postgres", want: "postgres"},
+		{node: "ldap1", vantage: running, names: "directory", want: "ldap"},
+		{node: "ldap1", vantage: unfinished},
+		{node: "mta1", vantage: running, names: "mesh", want: "mesh"},
+		{node: "mta1", vantage: running, names: "mail"},
+		{node: "mta1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}, want: "mailbox"},
+		{node: "mbox1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}},
+		{node: "other1", vantage: clean},
+		{node: "stranger", vantage: running},
+
+		{list: list, node: "mta1", vantage: clean},
+		{list: list, node: "mta1", vantage: clean, names: "s3", want: "s3 s3key"},
+		{list: "mta1.example.com,", node: "mta1", vantage: clean, role: platform.ComponentMailstore},
+		{list: list, node: "mta1", vantage: running, role: platform.ComponentMTA, want: "mesh relay"},
+		{list: list, node: "mbox1", vantage: running, role: platform.ComponentMailstore, want: "disk mesh s3 s3key"},
+
+		// A node's claims do not override the user's statements.
+		{node: "other1", vantage: running, role: platform.ComponentMTA, names: "site"},
+		{node: "other1", vantage: checks.Vantage{Phase: checks.Preinstall, IsRemote: true}},
+		{node: "db1", vantage: running, opts: Options{Phase: checks.Preinstall}},
 	} {
-		tt.opts.NodeName = tt.node + ".example.com"
-		tt.opts.FleetRequest = request
-		narrowed, err := NarrowRequest(suite, tt.opts, strings.Fields(tt.names))
-		require.NoError(t, err)
-
-		sent := slices.Collect(maps.Keys(narrowed.Config.Commands))
-		for _, secret := range narrowed.Secrets {
-			sent = append(sent, string(secret.Value))
+		request := *withInventory
+		if tt.list != "" {
+			var err error
+			request.Inventory, err = platform.ReadInventory(tt.list)
+			require.NoError(t, err)
 		}
-		assert.ElementsMatch(t, strings.Fields(tt.want), sent, "%s on %s with %q", tt.names, tt.node, tt.opts.Phase)
+		tt.opts.NodeName, tt.opts.FleetRequest = tt.node+".example.com", &request
 
+		self := platform.Node{Name: tt.opts.NodeName}
+		if tt.role != "" {
+			self.Components = []platform.Component{tt.role}
+		}
+		tt.vantage.Node = "mbox1.example.com"
+		reported := checks.Scope{
+			Topology: platform.Topology{Nodes: []platform.Node{self}},
+			Release:  platform.Newest,
+			Vantages: []checks.Vantage{tt.vantage},
+		}
+
+		narrowed := narrowFor(t, suite, reported, tt.opts, strings.Fields(tt.names))
+		sent := listSent(narrowed)
+		assert.ElementsMatch(t, strings.Fields(tt.want), sent, "%q on %s of %q, %+v", tt.names, tt.node, tt.list, tt.vantage)
 		assert.Equal(t, slices.Contains(sent, "relay"), strings.Contains(fmt.Sprintf("%s", narrowed.Config), "Plum"), tt.node)
+	}
+}
+
+func TestNodeWithoutAValidScopeGetsNoSecret(t *testing.T) {
+	suite := newTestEnv(t).Suite
+	opts := Options{NodeName: "mbox1.example.com", FleetRequest: newRequestWithSecrets(t, suite)}
+
+	narrowed, err := NarrowRequest(suite, opts, nil)
+	require.NoError(t, err)
+	assert.Empty(t, listSent(narrowed))
+
+	for _, reply := range []string{"Welcome", "null", `{"vantages": []}`} {
+		opts.FleetRequest.NodeScope = []byte(reply)
+		_, err := NarrowRequest(suite, opts, nil)
+		assert.ErrorContains(t, err, "does not describe its installation", reply)
 	}
 }
 
@@ -199,8 +270,7 @@ func TestSlowNoCheckLosesASecret(t *testing.T) {
 
 				for _, names := range selections {
 					narrowedOpts := opts
-					narrowedOpts.FleetRequest, err = NarrowRequest(env.Suite, opts, names)
-					require.NoError(t, err)
+					narrowedOpts.FleetRequest = askAndNarrow(t, env, opts, names)
 
 					assert.Equal(t, judgeNode(t, env, opts, names), judgeNode(t, env, narrowedOpts, names),
 						"%s on %s in the phase %s", names, node, p.Phase())
@@ -208,6 +278,65 @@ func TestSlowNoCheckLosesASecret(t *testing.T) {
 			}
 		})
 	}
+}
+
+// With an inventory and with a list of names, a node's probes read each secret that the node gets, and miss none.
+func TestSlowNodeUsesEverySecretThatItGets(t *testing.T) {
+	env := newTestEnv(t)
+	request := newRequestWithSecrets(t, env.Suite)
+
+	for _, options := range []demo.Options{{}, {Installed: true}} {
+		bubble.Run(t, func(t *testing.T) {
+			p := demotest.Start(t, options)
+			inventory, err := platform.ParseInventory("inventory", strings.NewReader(p.Inventory()))
+			require.NoError(t, err)
+			list, err := platform.ReadInventory(strings.Join(platform.NodeNames(p.Topology().Nodes), ","))
+			require.NoError(t, err)
+
+			for _, request.Inventory = range []*platform.Inventory{inventory, list} {
+				for _, node := range oneNodeOfEachKind(p.Topology()) {
+					env.NewHost = func(string, time.Duration) (checks.Host, error) { return p.Host(node), nil }
+					opts := Options{NodeName: node, FleetRequest: request}
+					narrowed := askAndNarrow(t, env, opts, nil)
+
+					missesSecretWith := func(secrets []fleetproto.ResolvedSecret) bool {
+						opts.FleetRequest = new(*narrowed)
+						opts.FleetRequest.Secrets = secrets
+						return missesSecret(t, observeNode(t, env, opts, nil))
+					}
+					assert.False(t, missesSecretWith(narrowed.Secrets), node)
+					for i, secret := range narrowed.Secrets {
+						others := slices.Delete(slices.Clone(narrowed.Secrets), i, i+1)
+						assert.True(t, missesSecretWith(others), "%s does not use %s", node, secret.Ref)
+					}
+				}
+			}
+		})
+	}
+}
+
+// askAndNarrow returns a node's request as the playbook finds it.
+func askAndNarrow(t *testing.T, env app.Env, opts Options, names []string) *fleetproto.Request {
+	t.Helper()
+	asked := opts
+	asked.FleetRequest = opts.FleetRequest.WithoutSecrets()
+	observer, err := NewObserver(t.Context(), env, asked, names)
+	require.NoError(t, err)
+	return narrowFor(t, env.Suite, observer.Scope(), opts, names)
+}
+
+func observeNode(t *testing.T, env app.Env, opts Options, names []string) runner.Node {
+	t.Helper()
+	observer, err := NewObserver(t.Context(), env, opts, names)
+	require.NoError(t, err)
+	return observer.ObserveWithProgress(t.Context(), observer.Selection, nil)
+}
+
+func missesSecret(t *testing.T, node runner.Node) bool {
+	t.Helper()
+	observed, err := json.Marshal([]any{node.Observations, node.Scope.Topology.Discovery})
+	require.NoError(t, err)
+	return strings.Contains(string(observed), "did not send")
 }
 
 func oneNodeOfEachKind(topology platform.Topology) []string {
@@ -221,13 +350,8 @@ func oneNodeOfEachKind(topology platform.Topology) []string {
 // judgeNode runs a node as the playbook does, and returns the status of each finding.
 func judgeNode(t *testing.T, env app.Env, opts Options, names []string) []string {
 	t.Helper()
-	observer, err := NewObserver(t.Context(), env, opts, names)
-	require.NoError(t, err)
-	node := observer.ObserveWithProgress(t.Context(), observer.Selection, nil)
-
-	observed, err := json.Marshal(node.Observations)
-	require.NoError(t, err)
-	assert.False(t, strings.Contains(string(observed), "did not send"), "%s on %s lacks a secret", names, node.Name())
+	node := observeNode(t, env, opts, names)
+	assert.False(t, missesSecret(t, node), "%s on %s lacks a secret", names, node.Name())
 	assert.False(t, opts.FleetRequest.RedactReply(&node), "the control node alters %s of %s", names, node.Name())
 
 	merged, err := runner.Merge([]runner.Node{node})

@@ -95,6 +95,9 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	}, nil
 }
 
+// Scope returns what the observer has found out about this node and its platform.
+func (o *Observer) Scope() checks.Scope { return o.scope }
+
 // Observe runs the probes of the selected checks and returns their observations. It shows progress on a terminal.
 func (o *Observer) Observe(ctx context.Context, selection runner.Selection) runner.Node {
 	defer o.stopProgress()

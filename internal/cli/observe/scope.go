@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -127,7 +128,6 @@ func setFleetInputs(inputs *checks.Inputs, opts Options) {
 			roundtrip.Schedule.Set(inputs, records)
 		}
 	}
-	soleserver.HasEverySecret.Set(inputs, opts.Phase == "")
 	if opts.ListenFile != "" {
 		network.ListenFile.Set(inputs, opts.ListenFile)
 	}
@@ -400,11 +400,18 @@ func (b scopeBuilder) discoverTopology(
 	var known secrets.Set
 	host := secrets.Watch(b.host, known.Add)
 
+	// A node of a fleet learns its roles before it gets a secret, so it logs in to LDAP with its own credentials.
+	settings := b.settings
+	if b.opts.FleetRequest != nil {
+		settings = maps.Clone(settings)
+		delete(settings, "logins.directory")
+	}
+
 	topology := discovery.Discover(ctx, host, discovery.Request{
 		Self:      nodeName,
 		Installed: installed,
 		Hosts:     hosts,
-		Settings:  b.settings,
+		Settings:  settings,
 		FilesOnly: b.opts.readsAnotherRoot(),
 	})
 

@@ -176,7 +176,7 @@ func (l *reminderList) addBucket(node string) {
 		}
 	case len(buckets) > 0 && buckets[0].IsFromFlags && l.hasFindingFor(checkid.S3Bucket, buckets[0].String()):
 		// This machine has tried the bucket, and another finding shows what has stopped it.
-	case len(buckets) > 0 && soleserver.MayBe(l.scope, node):
+	case len(buckets) > 0 && (soleserver.MayBe(l.scope, node) || l.scope.Topology.HostList != nil):
 		l.add(checkid.S3Bucket, mark.Reminder{Name: name, Reason: `name the subject "s3"`})
 	case len(buckets) > 0:
 		l.add(checkid.S3Bucket, mark.Reminder{Name: name, Reason: "no mailstore has tried it"})

@@ -5,13 +5,8 @@ import (
 	"carbonio-check/internal/model/mark"
 )
 
-// These inputs widen the probes of a node whose roles are unknown.
-var (
-	// NodesListen is set on the nodes of fleet --listen.
-	NodesListen = checks.Input[bool]{Name: "nodes listen"}
-	// HasEverySecret is set without --phase. The nodes of a list of names then get the secrets of every role.
-	HasEverySecret = checks.Input[bool]{Name: "has every secret"}
-)
+// NodesListen is set on the nodes of fleet --listen. It widens the probes of a node whose roles are unknown.
+var NodesListen = checks.Input[bool]{Name: "nodes listen"}
 
 // MayBe reports whether the node's roles are unknown, so that it may need everything that a single server does. That is
 // so before the installation, if the other nodes come from a list of names, or from /etc/hosts.

@@ -82,8 +82,6 @@ const (
 	SparesClusters Trait = "spares the clusters"
 	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
 	FailsEveryRole Trait = "fails every role"
-	// OtherNodeMayServe marks a problem that matters only for a role, which another node of a list of names could take.
-	OtherNodeMayServe Trait = "another node may serve"
 	// AsksForNewHostname marks a problem whose fix leaves it to the administrator to correct the machine's name.
 	AsksForNewHostname Trait = "asks for a new hostname"
 	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.
