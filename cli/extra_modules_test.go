@@ -84,7 +84,10 @@ func TestSecretsOfAnExtraModule(t *testing.T) {
 		assert.NotContains(t, output, token, command)
 	}
 
-	request := base64.StdEncoding.EncodeToString([]byte(run("", "brief -i inventory -c config.yaml")))
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	brief := run("", "brief -i inventory -c config.yaml")
+	scope := run(encode(brief), "brief scope --as mbox1 --phase preinstall archive")
+	request := encode(`{"node_scope": "` + encode(scope) + `", ` + brief[1:])
 	assert.Contains(t, run(request, "brief narrow --as mbox1 archive"), `"value":`, "fleet sends the secret for the check")
 	assert.NotContains(t, run(request, "brief narrow --as mbox1 hosts"), `"value":`, "and for no other")
 }
