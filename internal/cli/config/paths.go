@@ -1,12 +1,10 @@
 package config
 
 import (
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
@@ -14,9 +12,6 @@ import (
 // resolvePaths returns the value of a setting with its relative paths made absolute. They start at configDir, the
 // directory of the configuration file.
 func resolvePaths(configDir string, value any) (any, error) {
-	// Configurations for the releases up to 0.6.0 may rely on the current directory for these passwords.
-	_, mayUseCurrentDir := value.(testaccount.Mailbox)
-
 	changeable := reflect.New(reflect.TypeOf(value))
 	changeable.Elem().Set(reflect.ValueOf(value))
 	setting := changeable.Interface()
@@ -26,13 +21,8 @@ func resolvePaths(configDir string, value any) (any, error) {
 			continue
 		}
 
-		resolved := filepath.Join(configDir, *path)
-		if mayUseCurrentDir && !fileExists(resolved) && fileExists(*path) {
-			resolved = *path
-		}
-
 		var err error
-		if *path, err = filepath.Abs(resolved); err != nil {
+		if *path, err = filepath.Abs(filepath.Join(configDir, *path)); err != nil {
 			return nil, err
 		}
 	}
@@ -51,9 +41,4 @@ func findCertificatePaths(setting any) []*string {
 		paths = append(paths, &value.Certificate, &value.Key, &value.Chain)
 	}
 	return paths
-}
-
-func fileExists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }

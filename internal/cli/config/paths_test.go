@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/secrets"
 )
 
@@ -21,11 +20,11 @@ func TestRelativePathsOfSecrets(t *testing.T) {
 	content := regexp.MustCompile(`(?m)^#(  |\w)`).ReplaceAllString(string(sample), "$1")
 	content = regexp.MustCompile(`\b(file|env): [^\s}]+`).ReplaceAllString(content, "file: relative")
 
-	for name, test := range map[string]struct{ isBesideConfig, isInCurrentDir, mailboxFallsBack bool }{
+	for name, test := range map[string]struct{ isBesideConfig, isInCurrentDir bool }{
 		"missing":                  {},
 		"beside the configuration": {isBesideConfig: true},
 		"in both directories":      {isBesideConfig: true, isInCurrentDir: true},
-		"in the current directory": {isInCurrentDir: true, mailboxFallsBack: true},
+		"in the current directory": {isInCurrentDir: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			configDir, currentDir := t.TempDir(), t.TempDir()
@@ -41,12 +40,12 @@ func TestRelativePathsOfSecrets(t *testing.T) {
 			require.Len(t, loaded.SecretRefs(), strings.Count(content, "file: relative"))
 
 			for key, value := range loaded.Settings {
-				wantDir := configDir
-				if key == testaccount.Setting.Key && test.mailboxFallsBack {
-					wantDir = currentDir
-				}
 				for _, ref := range secrets.FindRefs(value) {
-					assert.Equal(t, filepath.Join(wantDir, "relative"), ref.File, key)
+					assert.Equal(t, filepath.Join(configDir, "relative"), ref.File, key)
+
+					if _, err := loaded.ReadSecret(ref); !test.isBesideConfig {
+						assert.ErrorContains(t, err, ref.File, key)
+					}
 				}
 			}
 		})
