@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	// defaultStateDir is the directory in which a run with --changes stores its results for the next run.
+	// defaultStateDir is the directory that holds the results of runs with --changes, and the test account's limits.
 	defaultStateDir = "/var/lib/carbonio-check"
 	// defaultRemindAfter is the time after which --changes reports an unchanged problem again.
 	defaultRemindAfter = 7 * 24 * time.Hour

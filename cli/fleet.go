@@ -15,7 +15,6 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
-	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/report"
 )
 
@@ -97,8 +96,9 @@ func checkFleet(
 		return err
 	}
 
-	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
-		opts.Probes.Deadline, opts.Probes.RoundTrips = timeLimit, roundTrips
+	opts.Probes.RoundTrips = observe.NewRoundTrips(env, opts.Probes, reportOpts.StateDir, names)
+	look := func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
+		opts.Probes.Deadline = timeLimit
 		record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
 		if err != nil {
 			return reporting.Outcome{}, err
@@ -110,5 +110,6 @@ func checkFleet(
 		ConfigPaths: opts.Probes.ConfigPaths,
 		Deadline:    cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline),
 		Look:        look,
+		RoundTrips:  opts.Probes.RoundTrips,
 	})
 }

@@ -67,11 +67,13 @@ func writeObservations(ctx context.Context, env app.Env, opts observe.Options, i
 		write = fleetproto.WriteObservations
 	}
 
+	opts.RoundTrips = observe.NewRoundTrips(env, opts, defaultStateDir, names)
 	observer, err := observe.NewObserver(ctx, env, opts, names)
 	if err != nil {
 		return err
 	}
 	node := observer.Observe(ctx, observer.Selection)
+	observer.ReviewRefusals(ctx, node)
 
 	if err := write(env.Stdout, node); err != nil {
 		return fmt.Errorf("cannot write the collected data: %w", err)

@@ -14,7 +14,6 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
-	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -148,12 +147,16 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 	opts.report.Invocation.Servers = strings.Join(opts.probes.Servers, ",")
 	opts.report.Kind = opts.probes.Kind
+	opts.probes.IsScheduled = opts.report.ChangesOnly
 
-	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
-		opts.probes.Deadline, opts.probes.RoundTrips = timeLimit, roundTrips
+	roundTrips := observe.NewRoundTrips(env, opts.probes, opts.report.StateDir, names)
+	opts.probes.RoundTrips, opts.retry.RoundTrips = roundTrips, roundTrips
+
+	look := func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
+		opts.probes.Deadline = timeLimit
 		return observeAndJudge(ctx, env, opts, names)
 	}
-	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Look: look}
+	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Look: look, RoundTrips: roundTrips}
 	return reporting.PublishAndNotify(ctx, env, opts.report, job)
 }
 

@@ -266,6 +266,9 @@ func (p *fileParser) endNodeSection() {
 		p.markNodeDamaged("the file is truncated (its last line is missing)")
 		p.loadPlanIfDamaged()
 	}
+	if len(p.runs) > 0 {
+		p.runBeingParsed().upgradeMailFlow()
+	}
 	p.state = nodeSectionNotStarted
 }
 

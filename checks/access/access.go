@@ -38,7 +38,7 @@ var Module = &checks.Module{
 	Name:     "access",
 	Topic:    "webmail and logins",
 	Checks:   []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck, roundTripCheck},
-	Settings: []checks.AnySetting{testaccount.Setting, streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople},
+	Settings: []checks.AnySetting{testaccount.Setting, testaccount.MailFlow, streak.RepeatedFailures, streak.FailedAttempts, streak.FailedPeople},
 	Judge:    judge,
 }
 
@@ -286,7 +286,7 @@ var roundTripCheck = &checks.Check{
 	Why: "What fails for the test account most likely fails for the users too. This shows a fault on a quiet server, and one " +
 		"that no other check knows. The check logs in to webmail, IMAP and submission. It sends the account a message from " +
 		"webmail, one through submission and one to port 25, waits for them, and removes them. It runs if the setting mailbox " +
-		"has round_trip, which the command test-account sets up. See docs/reference/test-account.md.",
+		"has round_trip, which the command test-account sets up, or with --mail-flow. See docs/reference/test-account.md.",
 	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
 		"printf 'Subject: test\\n\\ntest\\n' | curl --ssl-reqd --url smtp://PUBLIC_NAME:587 --user ACCOUNT " +
 		"--mail-from ACCOUNT --mail-rcpt ACCOUNT --upload-file -",
@@ -296,8 +296,11 @@ var roundTripCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
 	Wants:   testaccount.Setting,
 	Limits: []string{
-		"The check fails if a step fails, or if a message is late or lost. An account whose first login is refused is a warning.",
+		"The check fails if a step fails, or if all messages are lost. A late message is a warning, or a failure with --mail-flow. " +
+			"An account whose first login is refused is a warning.",
 		"Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port 25 are skipped.",
+		limits.Sentence("A way that works takes one message within %s, and a refused password is tried once within %s. "+
+			"--mail-flow, and naming access on a terminal, test now.", amount.Period(roundtrip.SendInterval), amount.Period(roundtrip.RetryInterval)),
 		"With outage_logins, \"outages --changes\" makes the logins too, but sends nothing.",
 		"It proves neither mail from or to the Internet, nor logins through an external directory or a load balancer. " +
 			"The node is in mynetworks, so it passes the restrictions that follow permit_mynetworks untested.",

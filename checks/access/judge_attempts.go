@@ -25,7 +25,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxMessageAge is how long the message of an earlier scheduled run shows that its way works.
+// maxMessageAge is how long the message of an earlier run shows that its way works.
 const maxMessageAge = 2 * roundtrip.SendInterval
 
 // A wayInfo describes one way of the round trip.
@@ -75,6 +75,9 @@ func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
 		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived in %s", way.origin, attempt.Message.Folder)
 	default:
 		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived", way.origin)
+	}
+	if age := j.result.At.Sub(attempt.Send.At); age > 0 && hasArrived(attempt) && !j.OnlyLogsIn {
+		finding.Message = checks.Textf("%s (sent %s ago)", finding.Message, amount.Age(age))
 	}
 	return finding.Shows(j.listEffects(attempt)...)
 }
@@ -340,7 +343,7 @@ func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
 			finding = finding.CausedBy(roundTripCheck.Ref(j.targetOf(later)))
 		}
 	}
-	return j.withAge(asResult(finding), step, roundtrip.SendInterval)
+	return j.withAge(asResult(finding), step)
 }
 
 // listEffectsOfMTA returns what it means that an MTA has not accepted a message, given the effect on the way's own service.

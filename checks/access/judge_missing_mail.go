@@ -83,6 +83,9 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	if finding.Status == checks.Warn {
 		finding.Marks.Add(mark.GuessesServices)
 	}
+	if j.mustDeliver() {
+		finding.Status = checks.Fail
+	}
 
 	isOfUsers := slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 })
 	if isOfUsers && !slices.ContainsFunc(effects, func(effect userservice.Effect) bool { return effect.Service == userservice.OutgoingMail }) {
@@ -106,7 +109,7 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	}
 
 	finding = finding.WithEvidence("sent through", "%s", english.ListUpTo(nodes, maxListed)).WithRemedy(remedy).Shows(effects...)
-	return j.withAge(asResult(finding), first.Send, roundtrip.SendInterval)
+	return j.withAge(asResult(finding), first.Send)
 }
 
 // isAllMailLost reports whether the platform has lost each of several messages. Only a login to webmail shows that the

@@ -2,7 +2,6 @@ package access
 
 import (
 	"slices"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -70,7 +69,18 @@ func withoutFalsePolicies(attempts []roundtrip.Attempt) []roundtrip.Attempt {
 }
 
 func (judges tripJudges) judge() []checks.Finding {
-	return slices.Concat(xslices.Map(judges, tripJudge.judge)...)
+	findings := slices.Concat(xslices.Map(judges, tripJudge.judge)...)
+
+	// Skips and warnings must not let --mail-flow pass without a message.
+	isProblem := func(finding checks.Finding) bool {
+		return finding.Status == checks.Fail || finding.Status == checks.Unknown
+	}
+	hasDelivered := func(j tripJudge) bool { return slices.ContainsFunc(j.Attempts, hasArrived) }
+	i := slices.IndexFunc(judges, tripJudge.mustDeliver)
+	if i >= 0 && !slices.ContainsFunc(judges, hasDelivered) && !slices.ContainsFunc(findings, isProblem) {
+		findings = append(findings, roundTripCheck.Unknown(judges[i].result, testMailTarget, "--mail-flow could not test the delivery of a message"))
+	}
+	return findings
 }
 
 // describeUnprovenWebmail returns why no account has shown that webmail works, or "" if one has, or none has tried.
@@ -117,6 +127,8 @@ func (j tripJudge) judge() []checks.Finding {
 	return findings
 }
 
+func (j tripJudge) mustDeliver() bool { return j.result.Target.Ask.MustDeliver }
+
 // isHeldBack reports whether this run has not logged in, because the account was refused before. That shows nothing about now.
 func (j tripJudge) isHeldBack() bool { return j.IsRefused && j.Refusal().Login.At.Before(j.result.At) }
 
@@ -162,15 +174,14 @@ func (j tripJudge) onMailstore(remedy checks.Remedy, format shell.Format, args .
 	return remedy
 }
 
-// withAge returns the finding with the age of a step that an earlier scheduled run has made. That is a part of the fix,
+// withAge returns the finding with the age of a step that an earlier run has made. That is a part of the fix,
 // because new evidence would report the problem as changed.
-func (j tripJudge) withAge(finding checks.Finding, step roundtrip.Step, interval time.Duration) checks.Finding {
+func (j tripJudge) withAge(finding checks.Finding, step roundtrip.Step) checks.Finding {
 	if !step.At.Before(j.result.At) {
 		return finding
 	}
 
-	age := checks.Fixf("This was tried %s ago, and scheduled runs wait at least %s. To try now, run carbonio-check access.",
-		amount.Age(j.result.At.Sub(step.At)), amount.Period(interval))
+	age := checks.Fixf("This was tried %s ago. To try now, add the option --mail-flow.", amount.Age(j.result.At.Sub(step.At)))
 	return finding.WithRemedy(age.Then(finding.Remedy))
 }
 
@@ -252,7 +263,7 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 	for _, other := range cluster.Difference(listMailstores(j.logins.scope), j.mailstores()) {
 		finding = finding.CausedBy(address.Program(other, mailboxHTTPPort))
 	}
-	return j.withAge(finding, refusal.Login, roundtrip.RetryInterval)
+	return j.withAge(finding, refusal.Login)
 }
 
 // isRefusedByFault reports whether [tripJudge.describeLoginFault] explains the refusal. It cannot explain an earlier one that had
@@ -261,7 +272,7 @@ func (j tripJudge) isRefusedByFault() bool {
 	return j.IsRefused && j.describeLoginFault() != "" && j.InactiveDomain.Name == "" && !j.isAccountUnusable()
 }
 
-// describeLoginFault returns what may have refused the right password, and is no failure of another check, or "". Scheduled
+// describeLoginFault returns what may have refused the right password, and is no failure of another check, or "". The
 // runs hold the account back only while it lasts.
 func (j tripJudge) describeLoginFault() string {
 	failsOthers := func(s loginStreak) bool {

@@ -38,6 +38,8 @@ type tripParams struct {
 	testaccount.Login
 	// Position is 0 for the first account of the setting.
 	Position int `json:",omitempty"`
+	// MustDeliver is set by --mail-flow.
+	MustDeliver bool `json:",omitempty"`
 
 	scope        checks.Scope
 	accountCount int
@@ -63,7 +65,11 @@ type tripData struct {
 }
 
 func tripTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[tripParams], error) {
-	logins := testaccount.Setting.Value(scope).RoundTripLogins()
+	logins, mustDeliver := testaccount.RoundTripLogins(scope), testaccount.MailFlow.Value(scope)
+	if mustDeliver && len(logins) == 0 {
+		return nil, errors.New(`--mail-flow needs the setting "mailbox" in the configuration file; see "carbonio-check test-account --help"`)
+	}
+
 	self := scope.Node(scope.Self().Node)
 	_, isInFleet := roundtrip.InFleet.Value(scope)
 
@@ -72,7 +78,7 @@ func tripTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[tripParams]
 		if isInFleet && !self.Has(platform.ComponentProxy) {
 			login.Password = platform.SecretRef{}
 		}
-		params := tripParams{Login: login, scope: scope, Position: i, accountCount: len(logins)}
+		params := tripParams{Login: login, scope: scope, Position: i, MustDeliver: mustDeliver, accountCount: len(logins)}
 		targets = append(targets, checks.Target[tripParams]{Name: login.User, Ask: params})
 	}
 	return targets, nil
@@ -107,20 +113,29 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 		IsIMAPOffByDefault:   settings.DefaultCOS.Has(provisioning.ImapEnabled, "FALSE"),
 		Routes:               routeFinder{params, host, settings, data.Mailstore}.listRoutes(ctx),
 	}
-	if records, isScheduled := roundtrip.Schedule.Value(scope); isScheduled {
-		plan.Schedule = new(records[params.User])
-	}
 	if scope.Node(plan.Self).Has(platform.ComponentMTA) {
 		plan.ListQueue = func(ctx context.Context) ([]roundtrip.QueuedMessage, error) {
 			return listQueuedMessages(ctx, host, params.User)
 		}
 	}
 
-	data.Data, err = roundtrip.Run(ctx, host, plan)
+	data.Data, err = runInTurn(ctx, host, scope, plan)
 	if data.IsRefused {
 		data.UnsteadyProgram = findUnsteadyLoginProgram(ctx, host, scope.Node(plan.Self))
 	}
 	return data, err
+}
+
+// runInTurn makes the round trip within the limits of the account.
+func runInTurn(ctx context.Context, host checks.Host, scope checks.Scope, plan roundtrip.Plan) (data roundtrip.Data, err error) {
+	if scheduler, isSet := roundtrip.Schedule.Value(scope); isSet {
+		turn := roundtrip.Turn{User: plan.User, Password: plan.Password, OnlyLogsIn: plan.OnlyLogsIn}
+		if plan.Schedule, err = scheduler.Begin(ctx, turn); err != nil {
+			return data, err
+		}
+		defer func() { scheduler.End(turn, data, err == nil) }()
+	}
+	return roundtrip.Run(ctx, host, plan)
 }
 
 // listQueuedMessages returns the queued messages that are only for the address. After an error, they may be only some.

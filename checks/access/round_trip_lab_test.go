@@ -271,10 +271,15 @@ func (l *tripLab) run() tripReport {
 	return findings
 }
 
-// runOnSchedule waits, and then makes a scheduled run that knows the last run.
+// runOnSchedule waits, and then makes a run that knows the last run.
 func (l *tripLab) runOnSchedule(pause time.Duration) tripReport {
 	time.Sleep(pause)
-	roundtrip.Schedule.Set(&l.scope.Inputs, roundtrip.Records{tripUser: {Last: l.last[tripUser]}})
+	records := roundtrip.Records{}
+	for _, login := range testaccount.RoundTripLogins(l.scope) {
+		records[login.User] = &roundtrip.Record{}
+	}
+	records[tripUser].Last = l.last[tripUser]
+	roundtrip.Schedule.Set(&l.scope.Inputs, records)
 	return l.run()
 }
 

@@ -534,21 +534,29 @@ func TestScheduledRoundTrips(t *testing.T) {
 		assert.Len(t, l.eventsOf("login"), 3)
 		assert.Equal(t, worksHere, report.effects(userservice.Webmail))
 		assert.Contains(t, report.String(), "last message 58 minutes ago")
+		assert.Contains(t, report.String(), "to port 25 arrived (sent 58 minutes ago)")
 
 		l.failRequest("SendMsgRequest", fakemail.ErrCannotSave)
 		failures := l.runOnSchedule(2 * time.Minute).problems()
 		require.Len(t, failures, 1)
 
+		assert.Equal(t, failures, l.runOnSchedule(time.Minute).problems())
+		assert.Zero(t, sent(), "the ways that work stay quiet")
+
 		l.failRequest("", nil)
-		assert.Equal(t, failures, l.runOnSchedule(time.Minute).problems(), "it stands until an attempt succeeds")
-		assert.Zero(t, sent())
+		assert.Empty(t, l.runOnSchedule(time.Minute).problems(), "the repair shows at once")
+		assert.Equal(t, []string{" webmail"}, l.eventsOf("message"))
 
 		l.loseMail("")
 		late := l.runOnSchedule(time.Hour).problems()
 		require.Len(t, late, 1)
 
+		assert.Equal(t, late, l.runOnSchedule(time.Minute).problems())
+		assert.Equal(t, 3, sent(), "they are in no queue")
+
 		l.loseMail("none")
 		l.queue = queuedLine(time.Now())
+		assert.Contains(t, l.runOnSchedule(time.Minute).String(), "This was tried 2 minutes ago")
 		assert.Equal(t, late, l.runOnSchedule(48*time.Hour).problems())
 		assert.Zero(t, sent())
 

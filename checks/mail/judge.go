@@ -81,9 +81,6 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range blocklistsProbe.Results(observations) {
 		findings = append(findings, judgeBlocklists(scope, result))
 	}
-	for result := range mailFlowProbe.Results(observations) {
-		findings = append(findings, judgeMailFlow(result))
-	}
 	explainMissingEvidence(findings[trafficStart:trafficEnd], findings, trafficByMTA)
 
 	findings = append(findings, judgeOpenRelays(scope, observations, statesByMTA, trafficByMTA, webmail)...)

@@ -48,7 +48,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], c
 		case stopsMail:
 			finding = finding.Shows(services.brokenAt(node, filter.describeFault())...)
 		case finding.Status == checks.Warn:
-			finding = finding.Shows(services.notSeenAt(node, filter.name()+" is overloaded or hung; use --mail-flow")...)
+			finding = finding.Shows(services.notSeenAt(node, filter.name()+" is overloaded or hung; send a test message")...)
 		}
 		if stopsMail && (filter.daemon() == programs.Milter || filter.isAddedMilter()) {
 			finding = fault.SilentMilter.On(node).Mark(finding)

@@ -21,7 +21,7 @@ type trafficResult = checks.ProbeResult[postfixlog.Site, trafficData]
 
 // howToSee says how an administrator gets evidence for a service.
 var howToSee = map[userservice.Service]string{
-	userservice.IncomingMail: "use --mail-flow",
+	userservice.IncomingMail: "send a message from another domain",
 	userservice.OutgoingMail: "send a message to another domain",
 }
 

@@ -4,7 +4,6 @@
 // services, its virus scanner and its DNS blocklists.
 // Each mailstore probes its message store, its LMTP server and the SMTP server of its webmail.
 // MTAs and mailstores also probe their Unix sockets, and every node tries to relay through the other MTAs.
-// With --mail-flow, an MTA sends a test message through each MTA and removes it again over IMAP.
 //
 // This file declares the checks, probes and settings. The probes are in the observe_*.go files and the judges in the
 // judge_*.go files, unless a small check has both in one. Start reading at judge in judge.go. Package postfixlog analyzes the log.
@@ -45,7 +44,7 @@ var Module = &checks.Module{
 		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
 		refusedClientsSetting, bouncedRecipientsSetting, hourlyRecipientsSetting,
 		streak.FailedAttempts, streak.FailedPeople, streak.RepeatedFailures, failedProvidersSetting, restartGraceSetting,
-		signatureAgeWarnSetting, signatureAgeFailSetting, testaccount.Setting, mailFlowSetting,
+		signatureAgeWarnSetting, signatureAgeFailSetting, testaccount.Setting,
 	},
 	Judge:            judge,
 	Summarize:        summary.Func(summarize),
@@ -65,7 +64,6 @@ var allChecks = []*checks.Check{
 	antivirusCheck,
 	openRelayCheck,
 	blocklistsCheck,
-	mailFlowCheck,
 }
 
 // These are the ports of Postfix, the mailstore and ClamAV, and the paths of Carbonio's Postfix.
@@ -137,12 +135,6 @@ func newAgeSetting(key string, limit time.Duration, doc string, source platform.
 		Sources: []platform.Source{source},
 		Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*day)),
 	}
-}
-
-var mailFlowSetting = &checks.Setting[bool]{
-	Flag: "mail-flow",
-	Doc: "Send a test message through each MTA to the test mailbox in the configuration, " +
-		"check that it arrives, and then delete it. This option works only when carbonio-check runs on an MTA node.",
 }
 
 var (
@@ -281,13 +273,6 @@ var (
 		Timeout: 12 * time.Second,
 		Targets: openRelayTargets,
 		Observe: observeOpenRelay,
-	}
-	mailFlowProbe = &checks.Probe[testaccount.Account, testDeliveryData]{
-		Kind:    "message",
-		Timeout: time.Minute,
-		Grace:   testMessageCleanupGrace,
-		Targets: mailFlowTargets,
-		Observe: observeMailFlow,
 	}
 )
 
@@ -655,22 +640,4 @@ var blocklistsCheck = &checks.Check{
 	Limits: []string{
 		limits.Sentence("At most %s blocklists are queried.", maxBlocklists),
 	},
-}
-
-var mailFlowCheck = &checks.Check{
-	ID:       "mail.flow",
-	Title:    "A test message sent through each MTA arrives in the test mailbox",
-	Headline: checks.Headline{Problem: "test mail was not delivered", Repair: "test mail is delivered again"},
-	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
-		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
-	Manual: `printf 'Subject: test\n\ntest\n'` +
-		" | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
-		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
-	Remedy: checks.Fixf("On the MTA, find the test message in the log to see where it went and what the reply was.").
-		Inspect("grep 'status=' %s | grep carbonio-check | tail", programs.MailLog),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
-	Phases:     healthPhaseList,
-	Components: mtaComponentList,
-	Probes:     []checks.AnyProbe{mailFlowProbe},
-	Wants:      mailFlowSetting,
 }

@@ -1,10 +1,7 @@
 package mail
 
 import (
-	"errors"
-
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/platform"
 )
@@ -54,33 +51,6 @@ func openRelayTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams,
 			targets = append(targets,
 				targetWithoutParams{Name: mta.Name, Node: mta.Name, Address: mta.AddressWithPort(smtpPort)})
 		}
-	}
-	return targets, nil
-}
-
-// mailFlowTargets returns the MTAs through which a test message is sent: all of them, including the local node.
-// It returns nothing unless --mail-flow is given and the local node is an MTA.
-func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testaccount.Account], error) {
-	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.ComponentMTA) {
-		return nil, nil
-	}
-
-	account := testaccount.Setting.Value(scope).Account()
-	switch {
-	case account == testaccount.Account{}:
-		return nil, errors.New(`--mail-flow needs the setting "mailbox" in the configuration file; see "carbonio-check test-account --help"`)
-	case account.Server == "":
-		return nil, errors.New("--mail-flow needs the key \"server\" in the setting \"mailbox\"")
-	}
-
-	var targets []checks.Target[testaccount.Account]
-	for _, mta := range scope.Topology.NodesWith(platform.ComponentMTA) {
-		targets = append(targets, checks.Target[testaccount.Account]{
-			Name:    mta.Name,
-			Node:    mta.Name,
-			Address: mta.AddressWithPort(smtpPort),
-			Ask:     account,
-		})
 	}
 	return targets, nil
 }

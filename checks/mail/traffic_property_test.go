@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 )
@@ -196,7 +197,7 @@ var officeNoise = []func(o *office){
 	func(o *office) { // Our own probes and test messages fail.
 		o.refuse(envelope{"smtpd", webmail, "virus@example.com", "virus@example.com"}, "451 4.3.0 "+o.invent())
 		o.refuse(envelope{"smtpd", o.fromStranger().client, "", postfixlog.RelayTestRecipient}, "451 4.3.0 "+o.invent())
-		o.attempt(envelope{"smtpd", webmail, "", officeUser(o.next())}, testMessageIDPrefix+"a", "lmtp", ownStore,
+		o.attempt(envelope{"smtpd", webmail, "", officeUser(o.next())}, roundtrip.MessageIDPrefix+"a", "lmtp", ownStore,
 			replied(ownStore, "554 5.0.0 "+o.invent(), "end of DATA"))
 	},
 	func(o *office) { // The round trips of several accounts fail, and their messages bounce.
@@ -299,7 +300,7 @@ func TestFailuresAfterASuccessNeverWork(t *testing.T) {
 			}
 
 			// A test message that gets through is no success either.
-			o.attempt(envelope{"smtpd", webmail, "", officeUser(0)}, testMessageIDPrefix+"a", "lmtp", ownStore, accepted)
+			o.attempt(envelope{"smtpd", webmail, "", officeUser(0)}, roundtrip.MessageIDPrefix+"a", "lmtp", ownStore, accepted)
 			account := testaccount.NamePrefix + "@example.com"
 			o.store(envelope{"smtpd", webmail, account, account}, accepted)
 			o.store(envelope{"submission/smtpd", fromMailClient(0).client, account, account}, accepted)

@@ -121,18 +121,3 @@ func chooseAddress(existing []provisioning.Account, mailstore, domain string, is
 	}
 	return specific
 }
-
-// findPublicName returns the name at which mail clients reach the platform, or else that of a proxy or of this node.
-func findPublicName(snapshot *provisioning.Snapshot, domain provisioning.Domain) string {
-	names := []string{domain.Value(provisioning.PublicServiceHostname)}
-	for _, server := range append([]provisioning.Entry{snapshot.Server}, snapshot.Peers...) {
-		if server.Has(provisioning.ServiceEnabled, "proxy") {
-			names = append(names, server.Name)
-		}
-	}
-
-	if i := slices.IndexFunc(names, isSafeName); i >= 0 {
-		return names[i]
-	}
-	return snapshot.Server.Name
-}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/probe/provisioning"
 )
 
@@ -73,7 +74,7 @@ func TestMailstoresComeAndGo(t *testing.T) {
 	assert.Equal(t, []string{"set_up carbonio-check-mail@example.com mail.example.com", second}, listCalls())
 
 	n.run(n.print())
-	assert.Len(t, n.setting(n.config).RoundTripLogins(), 2)
+	assert.Len(t, testaccount.RoundTripLogins(n.scope(n.config)), 2)
 	assert.NotEqual(t, n.password("carbonio-check-mail@example.com"), n.password("carbonio-check-mail.example.net@example.com"))
 
 	n.directory.Accounts = map[string]values{firstAccount: provisioningtest.SystemAccount(firstMailstore)}
@@ -82,16 +83,4 @@ func TestMailstoresComeAndGo(t *testing.T) {
 	n.directory.Accounts = map[string]values{"carbonio-check-mail@example.com": provisioningtest.SystemAccount(firstMailstore)}
 	delete(n.directory.Servers, "mail.example.net")
 	assert.Equal(t, []string{"set_up carbonio-check-mail@example.com mail.example.com"}, listCalls())
-}
-
-func TestServerForMailFlow(t *testing.T) {
-	n := newNode(t)
-	assert.Contains(t, n.print(), "server: webmail.example.com\n")
-
-	n.directory.Global[provisioning.PublicServiceHostname] = []string{"x'; reboot; '"}
-	n.directory.Servers["proxy.example.com"] = values{provisioning.ServiceEnabled: {"proxy"}}
-	assert.Contains(t, n.print(), "server: proxy.example.com\n")
-
-	n.write("etc/config.yaml", "mailbox: {server: imap.example.com:1993, user: a@example.com, password: {env: A}}")
-	assert.Contains(t, n.print(), "server: imap.example.com:1993\n")
 }

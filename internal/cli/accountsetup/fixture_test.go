@@ -146,11 +146,16 @@ func (n *node) runToFailure(script string) string {
 	return output
 }
 
-// setting returns the setting in a file, which must load without a warning.
 func (n *node) setting(path string) testaccount.Mailbox {
+	n.t.Helper()
+	return testaccount.Setting.Value(n.scope(path))
+}
+
+// scope returns the settings in a file, which must load without a warning.
+func (n *node) scope(path string) checks.Scope {
 	n.t.Helper()
 	loaded, err := config.Load(n.env.Suite, path)
 	require.NoError(n.t, err)
 	require.Empty(n.t, loaded.Notes)
-	return testaccount.Setting.Value(loaded.Scope())
+	return loaded.Scope()
 }

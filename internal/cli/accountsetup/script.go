@@ -65,7 +65,7 @@ func PrintScript(ctx context.Context, env app.Env, configPaths []string, systemF
 	if values.Accounts, err = listAccounts(snapshot, domain.Name, values.PasswordDir); err != nil {
 		return err
 	}
-	values.Config, err = planConfigEdit(env.Suite, configPaths, systemFile, findPublicName(snapshot, domain), values.Accounts)
+	values.Config, err = planConfigEdit(env.Suite, configPaths, systemFile, values.Accounts)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type configEdit struct {
 }
 
 // planConfigEdit returns how the accounts get into the last of the configuration files, which may be missing.
-func planConfigEdit(suite checks.Suite, paths []string, systemFile, server string, accounts []account) (configEdit, error) {
+func planConfigEdit(suite checks.Suite, paths []string, systemFile string, accounts []account) (configEdit, error) {
 	if len(paths) == 0 {
 		paths = []string{systemFile}
 	}
@@ -50,14 +50,11 @@ func planConfigEdit(suite checks.Suite, paths []string, systemFile, server strin
 
 	file := files[len(files)-1]
 	current := testaccount.Setting.Value(loaded.Scope())
-	if shell.IsPlain(current.Server) {
-		server = current.Server
-	}
 
 	edit := configEdit{
 		Path:       shell.Commandf("%s", file.Path),
-		IsComplete: hasAll(current, accounts) && current.OutageLogins,
-		Setting:    formatSetting(server, accounts),
+		IsComplete: hasAll(testaccount.RoundTripLogins(loaded.Scope()), accounts) && current.OutageLogins,
+		Setting:    formatSetting(accounts),
 		UsesCRLF:   strings.Contains(file.Raw, "\r\n"),
 	}
 
@@ -121,20 +118,19 @@ func missingFile(path string) config.File {
 	return file
 }
 
-// hasAll reports whether the round trip uses each of the accounts with its password file.
-func hasAll(setting testaccount.Mailbox, accounts []account) bool {
+// hasAll reports whether the logins have each of the accounts with its password file.
+func hasAll(logins []testaccount.Login, accounts []account) bool {
 	isMissing := func(wanted account) bool {
-		return !slices.ContainsFunc(setting.RoundTripLogins(), func(login testaccount.Login) bool {
+		return !slices.ContainsFunc(logins, func(login testaccount.Login) bool {
 			return strings.EqualFold(login.User, wanted.Address) && login.Password.File == wanted.PasswordFile
 		})
 	}
 	return !slices.ContainsFunc(accounts, isMissing)
 }
 
-func formatSetting(server string, accounts []account) string {
+func formatSetting(accounts []account) string {
 	lines := []string{
 		"mailbox:",
-		"  server: " + server,
 		"  user: " + accounts[0].Address,
 		"  password: {file: " + accounts[0].PasswordFile + "}",
 		"  round_trip: true",

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/internal/judge/testaccount"
 )
 
 func TestSettingIsAppended(t *testing.T) {
@@ -33,7 +35,7 @@ func TestSettingIsAppended(t *testing.T) {
 			assert.True(t, strings.HasPrefix(after, content))
 			assert.Equal(t, 1, strings.Count(after, "use_by_default: true"))
 			assert.Equal(t, name == "CRLF", strings.Count(after, "\r\n") == strings.Count(after, "\n"))
-			assert.Len(t, n.setting(n.config).RoundTripLogins(), 1)
+			assert.Len(t, testaccount.RoundTripLogins(n.scope(n.config)), 1)
 		})
 	}
 }
@@ -54,7 +56,7 @@ func TestSettingIsLeftToAPerson(t *testing.T) {
 
 		output := n.run(n.print())
 		assert.Contains(t, output, test.reason, test.content)
-		assert.Contains(t, output, "\nmailbox:\n  server: webmail.example.com\n  user: "+firstAccount)
+		assert.Contains(t, output, "\nmailbox:\n  user: "+firstAccount)
 		assert.Equal(t, test.content, n.read("etc/config.yaml"))
 	}
 }

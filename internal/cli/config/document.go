@@ -40,6 +40,8 @@ func (d document) readSection(section string, node *platform.YAMLNode) error {
 			d.path, node.Line, sectionPhraseForError(section))
 	}
 
+	dropRetiredKeys(section, node)
+
 	isGiven := map[string]bool{}
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key, value := node.Content[i], node.Content[i+1]
@@ -71,6 +73,8 @@ func (d document) readSection(section string, node *platform.YAMLNode) error {
 
 // readSetting decodes and validates the value of a setting, and stores it in the document.
 func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode) error {
+	dropRetiredKeys(setting.Name(), node)
+
 	spec := specForSetting(setting)
 	node, err := d.normalize(spec, node)
 	if err != nil {
@@ -98,7 +102,7 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return err
 	}
 
-	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), withoutServerLogin(value))
+	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), value)
 	return err
 }
 

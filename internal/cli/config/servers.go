@@ -4,12 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
-// serverKeys are the dotted keys whose values name a mail server.
+// serverKeys are the dotted keys whose values name a mail server. A retired key must still be valid YAML.
 var serverKeys = []string{"relay_host", "mailbox.server", "notify.mail.server"}
 
 // bracketedServerPattern captures a key, and its value of the form [HOST] or [HOST]:PORT.
@@ -57,14 +56,4 @@ func findServerLines(dottedKey string, node *platform.YAMLNode) []int {
 		lines = append(lines, findServerLines(strings.TrimPrefix(dottedKey+"."+pair[0].Value, "."), pair[1])...)
 	}
 	return lines
-}
-
-// withoutServerLogin replaces a mailbox.server that has a login, because settings are stored with the observations. Only the
-// "@" stays, so that --mail-flow reports the mistake. What follows it may be a part of the password, or a mail domain.
-func withoutServerLogin(value any) any {
-	if mailbox, ok := value.(testaccount.Mailbox); ok && strings.Contains(mailbox.Server, "@") {
-		mailbox.Server = platform.RedactionMarker + "@"
-		return mailbox
-	}
-	return value
 }

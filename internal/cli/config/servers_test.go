@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -9,8 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/internal/judge/mailsetup"
-	"carbonio-check/internal/judge/testaccount"
-	"carbonio-check/internal/read/mailserver"
 )
 
 const serverSettings = `relay_host: SERVER # from main.cf
@@ -68,20 +65,4 @@ mailbox: {server: "imap://a.example.net", user: a@example.net, password: {file: 
 	loaded, err := Load(assembleSuite(t), writeConfig(t, content))
 	require.NoError(t, err)
 	assert.Equal(t, "a.example.net", mailsetup.Stated(loaded.Scope()).RelayHost)
-}
-
-func TestALoginInTheMailboxServerIsDropped(t *testing.T) {
-	for _, server := range []string{"imaps://hunter2@a.example.net", "ann:hunter2@a.example.net:993", "ann:p@hunter2"} {
-		loaded, err := Load(assembleSuite(t), writeConfig(t, "mailbox: {server: '"+server+"', user: a@example.net, password: {file: a}}"))
-		require.NoError(t, err)
-		assert.NotContains(t, fmt.Sprint(loaded), "hunter2")
-
-		portable, err := loaded.Portable()
-		require.NoError(t, err)
-		onNode, err := portable.Decode(assembleSuite(t))
-		require.NoError(t, err)
-
-		_, err = mailserver.ParseIMAP(testaccount.Setting.Value(onNode.Scope()).Server)
-		assert.ErrorContains(t, err, "contains a login", "--mail-flow must name the mistake")
-	}
 }

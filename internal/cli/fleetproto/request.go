@@ -58,19 +58,23 @@ type Request struct {
 	IsUpgradeAssumed bool `json:"is_upgrade_assumed,omitempty"`
 	// NeedsKnownHostKeys makes the playbook log in only with ssh, and only to nodes whose host keys are known.
 	NeedsKnownHostKeys bool `json:"needs_known_host_keys,omitempty"`
-	// RoundTrips is set for a scheduled run. It holds JSON, in which servers are quoted; see [Request.RoundTripRecords].
+	// RoundTrips holds JSON, in which servers are quoted; see [Request.RoundTripRecords].
 	RoundTrips []byte `json:"round_trips,omitempty"`
+	// TestsAccountNow lifts the limits of a node that keeps them itself.
+	TestsAccountNow bool `json:"tests_account_now,omitempty"`
 }
 
-// SetRoundTripRecords marks the run as scheduled.
+// SetRoundTripRecords stores the result of [Request.RoundTripRecords].
 func (r *Request) SetRoundTripRecords(records roundtrip.Records) {
 	r.RoundTrips, _ = json.Marshal(records) // Records can always be encoded.
 }
 
-// RoundTripRecords returns what earlier scheduled runs have done with the test accounts, and whether this run is one.
-func (r *Request) RoundTripRecords() (records roundtrip.Records, isScheduled bool) {
-	err := json.Unmarshal(r.RoundTrips, &records)
-	return records, err == nil
+// RoundTripRecords returns what earlier runs have done with the test accounts. It returns nil if the control node does not keep
+// that, as with the collection's playbooks. A node then keeps it in its own state directory.
+func (r *Request) RoundTripRecords() roundtrip.Records {
+	var records roundtrip.Records
+	_ = json.Unmarshal(r.RoundTrips, &records)
+	return records
 }
 
 // An encodedRequest is a Request as it passes through Ansible.

@@ -54,7 +54,7 @@ type Options struct {
 func Observe(
 	ctx context.Context, env app.Env, opts Options, merger records.Merger, names []string,
 ) (runner.MergedRun, error) {
-	selection, err := selectChecks(env.Suite, names, opts.Probes.Skip)
+	selection, err := selectChecks(env.Suite, opts.Probes.AddMailFlow(names), opts.Probes.Skip)
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
@@ -77,9 +77,6 @@ func Observe(
 	request.NodesListen = opts.Listen
 	request.IsUpgradeAssumed = opts.Probes.IsUpgradeAssumed
 	request.NeedsKnownHostKeys = opts.Unattended
-	if trips := opts.Probes.RoundTrips; trips != nil {
-		request.SetRoundTripRecords(trips.Records())
-	}
 	if hasExtraVars(opts.AnsibleArgs) {
 		request.AskAnsibleForVariables()
 	}
@@ -99,6 +96,9 @@ func Observe(
 	}
 	defer release()
 
+	endRoundTrips := beginRoundTrips(ctx, opts.Probes.RoundTrips, loaded, selection, request)
+	defer endRoundTrips(nil)
+
 	playbookNotes := runningPlaybookWarnings("/proc")
 	play := newObservePlay(opts, request, selection)
 	started := time.Now()
@@ -115,7 +115,7 @@ func Observe(
 	}
 
 	nodes, visits := readNodeReplies(request, outcome)
-	opts.Probes.RoundTrips.Note(nodes...)
+	endRoundTrips(nodes)
 	leftovers := LeftoverNotes(outcome, request.RunID)
 	if ctx.Err() != nil && len(nodes) == 0 {
 		env.Warn(leftovers...)

@@ -21,7 +21,7 @@ func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetprot
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	selection, err := SelectChecks(suite, names, opts.Skip)
+	selection, err := SelectChecks(suite, opts.AddMailFlow(names), opts.Skip)
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,8 @@ ldap1.example.com
 db1.example.com
 [mtaServers]
 mta1.example.com
+[proxyServers]
+proxy1.example.com
 [applicationServers]
 mbox1.example.com
 [backup]
@@ -126,7 +128,9 @@ func TestNodeGetsOnlyTheSecretsThatItsChecksNeed(t *testing.T) {
 		{node: "ldap1", vantage: unfinished},
 		{node: "mta1", vantage: running, names: "mesh", want: "mesh"},
 		{node: "mta1", vantage: running, names: "mail"},
-		{node: "mta1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}, want: "mailbox"},
+		{node: "proxy1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}, want: "mailbox"},
+		{node: "proxy1", vantage: running, names: "mail access"},
+		{node: "mta1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}},
 		{node: "mbox1", vantage: running, names: "mail", opts: Options{FlagSettings: mailFlow}},
 		{node: "other1", vantage: clean},
 		{node: "stranger", vantage: running},

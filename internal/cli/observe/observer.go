@@ -10,7 +10,6 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/probe/roundtrip"
@@ -44,10 +43,7 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	// Only a run that remembers a refused password may log in every few minutes.
-	if opts.Kind == runkind.Outages && opts.RoundTrips != nil {
-		names = append(slices.Clip(names), checkid.AccessRoundTrip)
-	}
+	names = opts.AddMailFlow(names)
 	selection, err := SelectChecks(env.Suite, names, opts.Skip)
 	if err != nil {
 		return nil, err
@@ -78,7 +74,8 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 
 	if opts.Kind == runkind.Outages {
 		// Only the scope tells which clusters the node belongs to.
-		if selection, err = SelectChecks(env.Suite, slices.Concat(names, outages.ClusterChecks(scope)), opts.Skip); err != nil {
+		names = slices.Concat(names, opts.listOutageLogins(scope), outages.ClusterChecks(scope))
+		if selection, err = SelectChecks(env.Suite, names, opts.Skip); err != nil {
 			return nil, err
 		}
 	}
@@ -117,10 +114,13 @@ func (o *Observer) ObserveWithProgress(
 
 	scope := o.scope
 	if trips := o.opts.RoundTrips; trips != nil {
-		roundtrip.Schedule.Set(&scope.Inputs, trips.Records())
+		// The records of a fleet's control node take precedence.
+		if _, isSet := roundtrip.Schedule.Value(scope); !isSet {
+			roundtrip.Schedule.Set(&scope.Inputs, trips)
+		}
+		defer trips.EndLook()
 	}
 	node := runner.ObserveNode(ctx, o.env.Suite, selection, scope, o.host, runnerOpts, o.started)
-	o.opts.RoundTrips.Note(node) // A retry must know what this attempt has sent.
 
 	if o.opts.FleetRequest != nil {
 		node.Run.ID = o.opts.FleetRequest.RunID

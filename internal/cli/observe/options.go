@@ -66,8 +66,10 @@ type Options struct {
 	// Parallel is the number of probes that may run at the same time.
 	Parallel int
 
-	// RoundTrips is what earlier scheduled runs have done with the test accounts. It is nil for any other run.
+	// RoundTrips keeps the limits of the test accounts; see [NewRoundTrips].
 	RoundTrips *tripstate.State
+	// IsScheduled is set by --changes.
+	IsScheduled bool
 
 	// FleetRequest is set on a node of a fleet run. It replaces InventoryPaths and ConfigPaths.
 	FleetRequest *fleetproto.Request
@@ -91,6 +93,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("--phase %s requires a target release, for example --to %s", checks.Upgrade, platform.Newest)
 	case o.Phase != checks.Upgrade && o.UpgradeTo != "":
 		return fmt.Errorf("--to %s requires --phase %s", o.UpgradeTo, checks.Upgrade)
+	case o.Kind == runkind.Outages && o.hasMailFlow():
+		return errors.New("--mail-flow cannot be used with outages, which sends no mail")
 	case !isValidName:
 		return fmt.Errorf("--as %q: expected a node name", o.NodeName)
 	}

@@ -10,6 +10,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/records"
+	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 	"carbonio-check/runner"
 )
@@ -25,6 +28,8 @@ type RetryOptions struct {
 	MaxWait time.Duration
 	// Pause is the time to wait before each retry.
 	Pause time.Duration
+	// RoundTrips learns from each attempt why a test account was refused. It may be nil.
+	RoundTrips *tripstate.State
 }
 
 // IsEnabled reports whether failed checks are retried.
@@ -51,6 +56,9 @@ func Retry(
 		pause, hasTimeLeft := opts.nextPause(node.Run.Started)
 		if failing == nil || !hasTimeLeft {
 			break
+		}
+		if reviewRefusals(ctx, opts.RoundTrips, latest) {
+			failing = xslices.AppendMissing(failing, checkid.AccessRoundTrip)
 		}
 
 		if screen, isLive := env.LiveTerminal(); isLive {

@@ -124,7 +124,7 @@ func setFleetInputs(inputs *checks.Inputs, opts Options) {
 	if request := opts.FleetRequest; request != nil {
 		roundtrip.InFleet.Set(inputs, true)
 		soleserver.NodesListen.Set(inputs, request.NodesListen)
-		if records, isScheduled := request.RoundTripRecords(); isScheduled {
+		if records := request.RoundTripRecords(); records != nil {
 			roundtrip.Schedule.Set(inputs, records)
 		}
 	}

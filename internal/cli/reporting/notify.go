@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -30,6 +31,8 @@ type Job struct {
 	// Deadline limits all looks together. Zero means no limit.
 	Deadline time.Duration
 	Look     LookFunc
+	// RoundTrips is the state that Look uses for the test accounts.
+	RoundTrips *tripstate.State
 }
 
 // A notifier sends the news of one run.

@@ -7,10 +7,7 @@ import (
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/output"
-	"carbonio-check/internal/cli/tripstate"
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -30,8 +27,6 @@ type Publisher struct {
 	comparison previousRunComparison
 	// vanished describes the problems that a second look has not found again.
 	vanished []string
-	// roundTrips is nil unless the run is scheduled, and has a test account.
-	roundTrips *tripstate.State
 }
 
 // NewPublisher opens the outputs and, with --changes, the state directory. Call it before the probes run,
@@ -86,29 +81,6 @@ func (p *Publisher) renderSupportBundle(w io.Writer, result report.Report) error
 	return report.WriteBundle(w, result, p.nodes)
 }
 
-// beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and
-// uses them. [Publisher.Publish] stores it again.
-func (p *Publisher) beginRoundTrips(configPaths []string) *tripstate.State {
-	if !p.opts.ChangesOnly {
-		return nil
-	}
-
-	loaded, err := config.Load(p.env.Suite, configPaths...)
-	setting := testaccount.Setting.Value(loaded.Scope())
-	if err != nil || !setting.RoundTrip || p.opts.isOutagesRun() && !setting.OutageLogins {
-		return nil // The run itself reports an error in the configuration.
-	}
-
-	begin := tripstate.Begin
-	if p.opts.isOutagesRun() {
-		begin = tripstate.BeginLogins
-	}
-	if p.roundTrips, err = begin(p.opts.StateDir, setting.RoundTripLogins(), loaded.ReadSecret); err != nil {
-		p.env.Warn(err.Error())
-	}
-	return p.roundTrips
-}
-
 // Close closes the outputs and releases the state directory.
 func (p *Publisher) Close() {
 	p.destinations.Close()
@@ -123,10 +95,6 @@ func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	p.nodes = nodes
 	result.Run.Notes = slices.Concat(p.env.ConfigNotes, result.Run.Notes)
 	p.published = &result
-
-	if err := p.roundTrips.Finish(); err != nil {
-		p.env.Warn(err.Error())
-	}
 
 	if err := p.write(result); err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/notify"
-	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -38,14 +37,12 @@ type Outcome struct {
 }
 
 // A LookFunc observes and judges once, within timeLimit unless that is zero.
-type LookFunc func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error)
+type LookFunc func(ctx context.Context, timeLimit time.Duration) (Outcome, error)
 
 // observe returns the outcome of the last look that has finished.
 func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, error) {
-	roundTrips := publisher.beginRoundTrips(n.job.ConfigPaths)
-
 	started := time.Now()
-	outcome, err := n.look(ctx, n.timeLeft(), roundTrips)
+	outcome, err := n.look(ctx, n.timeLeft())
 	if err != nil || n.config.RecheckAfter == 0 || outcome.Report.Run.Interrupted {
 		return outcome, err
 	}
@@ -54,7 +51,7 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 	first := unconfirmedChanges(n.pendingUpdates(publisher, outcome))
 	pause := n.config.RecheckAfter
 	for needsLook := len(first) > 0; needsLook; {
-		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started), roundTrips)
+		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started))
 		if !isFinished {
 			// Whoever stops the run may be about to stop Carbonio, and expects no message.
 			outcome.Report.Run.Interrupted = ctx.Err() != nil && !n.deliversDespiteStop(ctx)
@@ -78,8 +75,8 @@ func (n notifier) deliversDespiteStop(ctx context.Context) bool {
 }
 
 // look observes and judges, and compares the report with what each channel knows.
-func (n notifier) look(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error) {
-	outcome, err := n.lookWithLogins(ctx, timeLimit, roundTrips)
+func (n notifier) look(ctx context.Context, timeLimit time.Duration) (Outcome, error) {
+	outcome, err := n.lookWithLogins(ctx, timeLimit)
 	if err == nil && !outcome.Report.Run.Interrupted {
 		outcome.updates = n.compareWithChannels(outcome.Report)
 	}
@@ -104,7 +101,7 @@ func (n notifier) timeLeft() time.Duration {
 }
 
 // lookAgain looks after the pause, which it shortens to leave twice the usual duration of a look before the deadline.
-func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, roundTrips *tripstate.State) (later Outcome, isFinished bool) {
+func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration) (later Outcome, isFinished bool) {
 	if !n.deadline.IsZero() {
 		pause = min(pause, time.Until(n.deadline)-2*usual-time.Second)
 	}
@@ -119,9 +116,8 @@ func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, rou
 		return Outcome{}, false
 	}
 
-	roundTrips.AllowResending()
 	started, limit := time.Now(), n.timeLeft()
-	later, err := n.look(ctx, limit, roundTrips)
+	later, err := n.look(ctx, limit)
 
 	// A node of a fleet that has not replied in time leaves no observation.
 	isOverdue := limit > 0 && time.Since(started) >= limit

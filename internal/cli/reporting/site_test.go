@@ -33,7 +33,6 @@ import (
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
-	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -326,7 +325,7 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	}
 	configPaths := []string{filepath.Join(s.dir, "config.yaml")}
 
-	look := func(context.Context, time.Duration, *tripstate.State) (Outcome, error) {
+	look := func(context.Context, time.Duration) (Outcome, error) {
 		seen := scenes[min(result.looks, len(scenes)-1)]
 		result.looks++
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/runner"
@@ -30,10 +29,10 @@ func dropNeedForTestAccount(record runner.MergedRun, services []availability.Sta
 
 // lookWithLogins observes and judges. Only the report shows that the fault is over for which a test account has paused, so it
 // then looks once more. Without time for that, the next run logs in.
-func (n notifier) lookWithLogins(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error) {
+func (n notifier) lookWithLogins(ctx context.Context, timeLimit time.Duration) (Outcome, error) {
 	started := time.Now()
-	outcome, err := n.job.Look(ctx, timeLimit, roundTrips)
-	if err != nil || !roundTrips.Review(outcome.Report) || outcome.Report.Run.Interrupted {
+	outcome, err := n.job.Look(ctx, timeLimit)
+	if err != nil || !n.job.RoundTrips.Review(ctx, outcome.Report) || outcome.Report.Run.Interrupted {
 		return outcome, err
 	}
 
@@ -43,9 +42,9 @@ func (n notifier) lookWithLogins(ctx context.Context, timeLimit time.Duration, r
 		}
 	}
 
-	outcome, err = n.job.Look(ctx, timeLimit, roundTrips)
+	outcome, err = n.job.Look(ctx, timeLimit)
 	if err == nil {
-		roundTrips.Review(outcome.Report)
+		n.job.RoundTrips.Review(ctx, outcome.Report)
 	}
 	return outcome, err
 }

@@ -12,11 +12,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/diagnosis/availability"
-	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -37,28 +35,25 @@ func TestStoredSettingDecidesTheNeedForATestAccount(t *testing.T) {
 
 func TestTheRunThatSeesAFaultEndLogsInOnce(t *testing.T) {
 	const user = "carbonio-check@example.com"
-	state, err := tripstate.BeginLogins(t.TempDir(), []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return "", nil })
-	require.NoError(t, err)
+	state, turn := tripstate.New(t.TempDir(), false, nil), roundtrip.Turn{User: user}
 
 	// The password is wrong, so the account's result is a warning unless a fault explains the refusal.
 	countLogins := func(status checks.Status) (logins int) {
-		look := func(context.Context, time.Duration, *tripstate.State) (Outcome, error) {
-			record := state.Records()[user]
+		look := func(ctx context.Context, _ time.Duration) (Outcome, error) {
+			record, err := state.Begin(ctx, turn)
+			require.NoError(t, err)
 			if record.RefusedAt.IsZero() {
 				logins++
 				denied := roundtrip.Attempt{Login: roundtrip.Step{At: time.Now(), Outcome: roundtrip.Denied}}
 				record.Last = roundtrip.Data{IsRefused: true, Attempts: []roundtrip.Attempt{denied}}
 			}
 
-			data, err := json.Marshal(record.Last)
-			state.Note(runner.Node{Observations: []checks.Observation{
-				{Kind: roundtrip.ProbeKind, Target: checks.Target[json.RawMessage]{Name: user}, Data: data},
-			}})
+			state.End(turn, record.Last, true)
 			finding := report.Result{Check: checkid.AccessRoundTrip, Target: user, Status: status, Message: "refused"}
-			return Outcome{Report: report.Report{Findings: []report.Result{finding}}}, err
+			return Outcome{Report: report.Report{Findings: []report.Result{finding}}}, nil
 		}
 
-		_, err := notifier{job: Job{Look: look}}.look(t.Context(), 0, state)
+		_, err := notifier{job: Job{Look: look, RoundTrips: state}}.look(t.Context(), 0)
 		require.NoError(t, err)
 		return logins
 	}

@@ -1,11 +1,13 @@
-// Package statefile reads and writes the small JSON files in the state directory. The caller holds that directory's lock.
+// Package statefile reads and writes the small JSON files in the state directory. The caller holds a lock that covers the file.
 package statefile
 
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
+	"syscall"
 
 	"carbonio-check/internal/x/safepath"
 )
@@ -42,6 +44,32 @@ func Write[T any](path, name string, content T) error {
 		}
 		return dir.Rename(tempName, name)
 	})
+}
+
+// ErrLocked is the error of [Lock] if another run has the lock.
+var ErrLocked = errors.New("another run has the lock")
+
+// Lock locks the named file in the directory at path, without waiting. It creates both if they are missing.
+func Lock(path, name string) (unlock func(), err error) {
+	dir, err := safepath.MakeDir(path)
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+
+	file, err := dir.OpenFile(name, os.O_RDWR|os.O_CREATE)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		file.Close()
+		if errors.Is(err, syscall.EWOULDBLOCK) {
+			err = ErrLocked
+		}
+		return nil, err
+	}
+	return func() { file.Close() }, nil
 }
 
 func withDir(path string, use func(*safepath.Dir) error) error {

@@ -39,7 +39,7 @@ func TestStoredKeysStay(t *testing.T) {
 
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata")))
-	assert.Equal(t, accounts[user].Record, begin(t, dir, "made-up").Records()[user])
+	assert.Equal(t, accounts[user].Record, peek(t, dir, turn))
 
 	released, err := os.ReadFile("testdata/round-trips.json")
 	require.NoError(t, err)

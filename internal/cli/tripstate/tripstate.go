@@ -1,217 +1,256 @@
-// Package tripstate keeps, in the state directory, what scheduled runs have done with the test accounts. The package
-// roundtrip decides from it whether a run may log in, and send.
+// Package tripstate keeps, in the state directory, what the runs have done with the test accounts. The package roundtrip
+// decides from it whether a run may log in, and send.
+//
+// The file has a lock of its own, which a run holds only while it uses an account. A run that makes no round trip does not
+// touch the directory.
 package tripstate
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"reflect"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/statefile"
-	"carbonio-check/internal/judge/testaccount"
-	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/roundtrip"
-	"carbonio-check/platform"
-	"carbonio-check/report"
-	"carbonio-check/runner"
+	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/secrets/redact"
+	"carbonio-check/internal/x/xtime"
 )
 
-const fileName = "round-trips.json"
+const (
+	fileName     = "round-trips.json"
+	lockFileName = "round-trips.lock"
 
-// A State belongs to one scheduled run. A nil State records nothing.
+	// maxLockWait outlasts another run's wait for late messages.
+	maxLockWait      = roundtrip.MaxTransitTime + roundtrip.ReplyTimeout
+	lockPollInterval = 100 * time.Millisecond
+)
+
+// errKilled keeps a run that is killed each time from trying a wrong password each time.
+var errKilled = errors.New("a run was killed in the last hour while it tried the test account's password; to try now, add --mail-flow")
+
+// A State is one run's access to the file. It implements [roundtrip.Scheduler].
 type State struct {
-	dir        string
-	accounts   map[string]*account
-	onlyLogsIn bool
-	// atStart is what a run that only logs in has found in the file. Such a run does not lock out a full one.
-	atStart map[string]account
+	dir  string
+	warn func(messages ...string)
+
+	// testsNow is set while the run's first look ignores the limits.
+	testsNow atomic.Bool
+
+	mutex sync.Mutex
+	// refusals holds the accounts whose refusal this run has seen, and has yet to review.
+	refusals map[string]refusal
+
+	// open holds, for each turn that has begun, the account's UnfinishedAt from before it.
+	open map[string]time.Time
+	// unlock and accounts are set while this run has the lock.
+	unlock   func()
+	accounts map[string]account
 }
 
 type account struct {
 	roundtrip.Record
 	// Checksum shows that the password has changed. Its 16 bits are too few to find the password.
 	Checksum [2]byte `json:"Checksum"`
-
-	// wasTried is set if the current look has a result for the account, and vantage is the node that has it.
-	wasTried bool
-	vantage  string
+	// IsAccepted is set if the password has logged in, and only faults have refused it since.
+	IsAccepted bool `json:"IsAccepted,omitempty"`
 }
 
-// Begin returns the state of the accounts, which is usable even with an error. It marks the run as unfinished, so that the
-// next one holds back if this one is killed. If it cannot, this one does, or a full disk would let every run send.
-func Begin(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
-	state, readErr := load(dir, logins, readSecret)
-
-	marked := map[string]*account{}
-	for user, current := range state.accounts {
-		marked[user] = new(*current)
-		if current.IsSendingDue() {
-			marked[user].UnfinishedAt = time.Now().UTC()
-		}
-	}
-
-	if err := statefile.Write(dir, fileName, marked); err != nil {
-		state.accounts = marked
-		return state, fmt.Errorf("no test message is sent, because %s cannot be written: %w", fileName, err)
-	}
-	return state, readErr
+// New returns the state in a directory, which it does not open yet. With testsNow, the limits are lifted until [State.EndLook].
+func New(dir string, testsNow bool, warn func(messages ...string)) *State {
+	state := &State{dir: dir, warn: warn, refusals: map[string]refusal{}, open: map[string]time.Time{}}
+	state.testsNow.Store(testsNow)
+	return state
 }
 
-// BeginLogins is like [Begin] for a run that sends no message. It returns no state if it could not store a refusal, because a
-// wrong password would then be tried every few minutes.
-func BeginLogins(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
-	state, readErr := load(dir, logins, readSecret)
-	state.onlyLogsIn = true
+// EndLook follows each observation. Retries and rechecks keep the limits, or --wait would lock the account.
+func (s *State) EndLook() { s.testsNow.Store(false) }
 
-	if err := statefile.Write(dir, fileName, state.accounts); err != nil {
-		return nil, fmt.Errorf("the test account does not log in, because %s cannot be written: %w", fileName, err)
+// Begin implements [roundtrip.Scheduler]. Without a file that it can write, it returns an error, because each run would then
+// send mail and try a wrong password. Only a test that a person wants now goes ahead.
+func (s *State) Begin(ctx context.Context, turn roundtrip.Turn) (*roundtrip.Record, error) {
+	record, err := s.begin(ctx, turn)
+	if err != nil && s.testsNow.Load() {
+		s.warn("later runs will not know of this round trip, because " + err.Error())
+		return nil, nil
 	}
-	state.atStart, _ = read(dir)
-	return state, readErr
+	return record, err
 }
 
-// load returns the stored state of the accounts, which is usable even with an error.
-func load(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
-	stored, err := read(dir)
-
-	state := &State{dir: dir, accounts: map[string]*account{}}
-	for _, login := range logins {
-		current := stored[login.User]
-		password, _ := readSecret(login.Password) // The probe reports an error.
-		if hash := sha256.Sum256([]byte(password)); [2]byte(hash[:]) != current.Checksum {
-			current.Checksum = [2]byte(hash[:])
-			current.RefusedAt, current.EarlyRetries = time.Time{}, nil
-		}
-		state.accounts[login.User] = &current
-	}
-	return state, err
+func (s *State) begin(ctx context.Context, turn roundtrip.Turn) (record *roundtrip.Record, err error) {
+	err = s.update(ctx, func() error {
+		record, err = s.beginTurn(turn)
+		return err
+	})
+	return record, err
 }
 
-// Records returns the record of each account.
-func (s *State) Records() roundtrip.Records {
-	records := roundtrip.Records{}
-	for user, account := range s.accounts {
-		records[user] = account.Record
+// beginTurn marks the round trip as unfinished, so that the next run holds back if this one is killed.
+func (s *State) beginTurn(turn roundtrip.Turn) (*roundtrip.Record, error) {
+	current := s.accounts[turn.User]
+	if hash := sha256.Sum256([]byte(turn.Password)); [2]byte(hash[:]) != current.Checksum {
+		current.Checksum, current.IsAccepted = [2]byte(hash[:]), false
+		current.RefusedAt, current.EarlyRetries = time.Time{}, nil
 	}
-	return records
+	if current.WasKilled() && !current.IsAccepted && current.MayLogIn() && !s.testsNow.Load() {
+		return nil, errKilled
+	}
+
+	record := current.Record
+	if !turn.OnlyLogsIn && !current.WasKilled() {
+		current.UnfinishedAt = time.Now().UTC()
+	}
+	if err := s.store(turn.User, current); err != nil {
+		return nil, err
+	}
+
+	s.open[turn.User] = record.UnfinishedAt
+	if s.testsNow.Load() {
+		return nil, nil
+	}
+	return &record, nil
 }
 
-// Note takes the results of the round trips from the nodes' observations.
-func (s *State) Note(nodes ...runner.Node) {
-	if s == nil {
+// End implements [roundtrip.Scheduler].
+func (s *State) End(turn roundtrip.Turn, data roundtrip.Data, isComplete bool) {
+	s.end(turn, data, isComplete, "")
+}
+
+// end stores the result of a turn. In a fleet run, vantage is the node that has it.
+func (s *State) end(turn roundtrip.Turn, data roundtrip.Data, isComplete bool, vantage string) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	defer s.releaseIfIdle()
+
+	unfinishedAt, isOpen := s.open[turn.User]
+	if !isOpen {
 		return
 	}
+	delete(s.open, turn.User)
 
-	for _, node := range nodes {
-		for _, observation := range node.Observations {
-			account := s.accounts[observation.Target.Name]
+	current := s.accounts[turn.User]
+	current.UnfinishedAt = unfinishedAt
+	if len(data.Attempts) > 0 {
+		current.note(withoutPassword(data, turn.Password), isComplete)
+	}
+	if data.IsRefused {
+		s.refusals[turn.User] = refusal{at: data.Refusal().Login.At, vantage: vantage}
+	}
 
-			var data roundtrip.Data
-			if observation.Kind != roundtrip.ProbeKind || account == nil || json.Unmarshal(observation.Data, &data) != nil ||
-				len(data.Attempts) == 0 {
-				continue
-			}
-
-			// The steps of a round trip that was cut short must not replace a failure.
-			if observation.Unseen == nil {
-				account.Last = data
-				account.wasTried, account.vantage = true, observation.Vantage
-			}
-			account.Last.SentAt = data.SentAt
-		}
+	if err := s.store(turn.User, current); err != nil {
+		s.warn(err.Error())
 	}
 }
 
-// AllowResending lets the next round trip send at once if a message was refused or late. Otherwise that failure would
-// stand for an hour, and a second look could only repeat it.
-func (s *State) AllowResending() {
-	if s == nil || s.onlyLogsIn {
-		return
+// note takes the result of a round trip. A refusal pauses the logins at once, before the run knows its reason.
+func (a *account) note(data roundtrip.Data, isComplete bool) {
+	sentAt := slices.MaxFunc([]time.Time{a.Last.SentAt, data.SentAt}, time.Time.Compare)
+	if isComplete || data.IsRefused {
+		a.Last = data
+		a.RefusedAt = data.Refusal().Login.At
+	} else {
+		a.Last = a.Last.WithMessagesOf(data)
 	}
+	a.Last.SentAt = sentAt
 
-	hasFailed := func(attempt roundtrip.Attempt) bool {
-		return attempt.Send.Outcome == roundtrip.Failed || attempt.IsLate()
-	}
-	for _, account := range s.accounts {
-		if slices.ContainsFunc(account.Last.Attempts, hasFailed) {
-			account.Last.SentAt = time.Time{}
-		}
-	}
-}
-
-// Review takes the report of a look, and pauses the logins of each account that was refused. It reports whether a pause has
-// ended with its fault, so that another look may log in.
-func (s *State) Review(result report.Report) (mayRetry bool) {
-	if s == nil {
-		return false
-	}
-
-	for user, account := range s.accounts {
-		if account.wasTried && account.review(findFault(result, user, account.vantage)) {
-			mayRetry = true
-		}
-		account.wasTried = false
-	}
-	return mayRetry
-}
-
-// findFault returns what the report says in place of a warning about the account, or "" if it blames nothing else.
-func findFault(result report.Report, user, vantage string) string {
-	for _, finding := range result.Findings {
-		isOfAccount := finding.Check == checkid.AccessRoundTrip && finding.Target == user && finding.Vantage == vantage
-		if isOfAccount && finding.Status != checks.Warn {
-			return finding.Message
-		}
-	}
-	return ""
-}
-
-func (a *account) review(fault string) (mayRetry bool) {
 	hasLoggedIn := func(attempt roundtrip.Attempt) bool { return attempt.Login.Outcome == roundtrip.Succeeded }
-	if slices.ContainsFunc(a.Last.Attempts, hasLoggedIn) {
-		a.EarlyRetries = nil
+	if slices.ContainsFunc(data.Attempts, hasLoggedIn) {
+		a.IsAccepted = true
+		a.RefusedAt, a.EarlyRetries = time.Time{}, nil
 	}
-
-	// Submission refuses every password while the mailbox fails on logins. Only further logins show how long that outage lasts.
-	isOutage := fault != "" && slices.ContainsFunc(a.Last.Attempts, roundtrip.Attempt.HasLoginError)
-	if !a.Last.IsRefused || isOutage {
-		a.RefusedAt = time.Time{}
-		return false
-	}
-
-	a.RefusedAt = a.Last.Refusal().Login.At
-	if fault != "" {
-		a.Last.RefusedDuring = fault
-		return false
-	}
-	return a.Last.RefusedDuring != "" && a.AllowEarlyRetry()
 }
 
-// Finish stores the state.
-func (s *State) Finish() error {
-	if s == nil {
+// withoutPassword returns the data without the password, which a server may have repeated in its reply.
+func withoutPassword(data roundtrip.Data, password string) roundtrip.Data {
+	var known secrets.Set
+	known.Add(password)
+
+	var observation checks.Observation
+	observation.Data, _ = json.Marshal(data) // Data can always be encoded, and decoded again.
+	redact.Observation(&observation, &known)
+
+	var redacted roundtrip.Data
+	_ = json.Unmarshal(observation.Data, &redacted)
+	return redacted
+}
+
+// update calls change while this run has the lock, for which it waits. The run keeps the lock while a turn is open.
+func (s *State) update(ctx context.Context, change func() error) error {
+	try := func() error {
+		s.mutex.Lock()
+		defer s.mutex.Unlock()
+		defer s.releaseIfIdle()
+
+		if err := s.acquire(); err != nil {
+			return err
+		}
+		return change()
+	}
+
+	for giveUp := time.Now().Add(maxLockWait); ; {
+		err := try()
+		if !errors.Is(err, roundtrip.ErrBusy) || time.Now().After(giveUp) || !xtime.Sleep(ctx, lockPollInterval) {
+			return err
+		}
+	}
+}
+
+// acquire takes the lock and reads the file, unless this run has done so.
+func (s *State) acquire() error {
+	if s.unlock != nil {
 		return nil
 	}
-	if stored, err := read(s.dir); err == nil && s.onlyLogsIn && !reflect.DeepEqual(stored, s.atStart) {
-		return nil // A full run has logged in meanwhile, and the record of its messages must not be lost.
-	}
 
-	if err := statefile.Write(s.dir, fileName, s.accounts); err != nil {
-		return fmt.Errorf("%s cannot be written: %w", fileName, err)
+	unlock, err := statefile.Lock(s.dir, lockFileName)
+	if errors.Is(err, statefile.ErrLocked) {
+		return roundtrip.ErrBusy
+	}
+	if err != nil {
+		return unwritableError{dir: s.dir, err: err}
+	}
+	s.unlock = unlock
+
+	s.accounts, err = statefile.Read[map[string]account](s.dir, fileName)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.warn(fmt.Sprintf("%s cannot be read, and is started anew: %v", fileName, err))
+	}
+	if err != nil || s.accounts == nil {
+		s.accounts = map[string]account{}
 	}
 	return nil
 }
 
-func read(dir string) (map[string]account, error) {
-	accounts, err := statefile.Read[map[string]account](dir, fileName)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s cannot be read, and is started anew: %w", fileName, err)
+func (s *State) releaseIfIdle() {
+	if s.unlock != nil && len(s.open) == 0 {
+		s.unlock()
+		s.unlock, s.accounts = nil, nil
 	}
-	return accounts, nil
+}
+
+// store writes the file. It keeps the other accounts, which may be those of another configuration.
+func (s *State) store(user string, current account) error {
+	s.accounts[user] = current
+	if err := statefile.Write(s.dir, fileName, s.accounts); err != nil {
+		return unwritableError{dir: s.dir, err: err}
+	}
+	return nil
+}
+
+// An unwritableError reports that the state directory cannot hold the file. It does not wrap its cause, for which a probe would
+// blame a lack of privileges.
+type unwritableError struct {
+	dir string
+	err error
+}
+
+func (e unwritableError) Error() string {
+	return fmt.Sprintf("the test account's limits cannot be kept in %s (%v)", e.dir, e.err)
 }

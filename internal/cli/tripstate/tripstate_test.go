@@ -12,71 +12,85 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/history"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/roundtrip"
-	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
 
 const user = "carbonio-check@example.com"
 
-func tryBegin(dir, password string) (*State, error) {
-	return Begin(dir, []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return password, nil })
+var turn = roundtrip.Turn{User: user, Password: "made-up"}
+
+// newState returns the state of a new run, which must not warn.
+func newState(t *testing.T, dir string) *State {
+	return New(dir, false, func(messages ...string) { assert.Empty(t, messages) })
 }
 
-func begin(t *testing.T, dir, password string) *State {
-	state, err := tryBegin(dir, password)
+func begin(t *testing.T, state *State, turn roundtrip.Turn) roundtrip.Record {
+	t.Helper()
+	record, err := state.Begin(t.Context(), turn)
 	require.NoError(t, err)
-	return state
+	return *record
 }
 
-func observed(t *testing.T, data roundtrip.Data, probeErr *checks.ProbeError) runner.Node {
-	encoded, err := json.Marshal(data)
-	require.NoError(t, err)
-	return runner.Node{Observations: []checks.Observation{
-		{Kind: roundtrip.ProbeKind, Target: checks.Target[json.RawMessage]{Name: user}, Data: encoded, Unseen: probeErr},
-	}}
+// peek returns the record that the next run gets.
+func peek(t *testing.T, dir string, turn roundtrip.Turn) roundtrip.Record {
+	t.Helper()
+	state := newState(t, dir)
+	defer state.End(turn, roundtrip.Data{}, false)
+	return begin(t, state, turn)
 }
 
-// A timer makes scheduled runs against a mailbox that refuses every login while it has a fault.
+func logIn(outcome roundtrip.Outcome) roundtrip.Data {
+	return roundtrip.Data{
+		IsRefused: outcome == roundtrip.Denied,
+		Attempts:  []roundtrip.Attempt{{Login: roundtrip.Step{At: time.Now(), Outcome: outcome, Reply: "made-up is wrong"}}},
+	}
+}
+
+// A timer makes runs against a mailbox that refuses every login while it has a fault.
 type timer struct {
 	t               *testing.T
 	dir             string
 	isPasswordWrong bool
+	// hasServerError makes the fault also end an earlier login with an error.
+	hasServerError bool
 }
 
 // run returns the number of logins that the next run tries.
 func (r timer) run(hasFault bool) (logins int) {
 	time.Sleep(5 * time.Minute)
-	state := begin(r.t, r.dir, "made-up")
+	state := newState(r.t, r.dir)
 
 	for mayRetry := true; mayRetry; {
-		record := state.Records()[user]
-		if time.Since(record.RefusedAt) >= roundtrip.RetryInterval {
+		record := begin(r.t, state, turn)
+		if record.MayLogIn() {
 			logins++
 			record.Last = r.logIn(hasFault)
 		}
-		state.Note(observed(r.t, record.Last, nil))
+		state.End(turn, record.Last, true)
 
 		finding := report.Result{Check: checkid.AccessRoundTrip, Target: user, Status: checks.Skip, Message: "blocked by HAProxy"}
 		if record.Last.IsRefused && !hasFault {
 			finding.Status = checks.Warn
 		}
-		mayRetry = state.Review(report.Report{Findings: []report.Result{finding}})
+		mayRetry = state.Review(r.t.Context(), report.Report{Findings: []report.Result{finding}})
 	}
-
-	require.NoError(r.t, state.Finish())
 	return logins
 }
 
 func (r timer) logIn(hasFault bool) roundtrip.Data {
-	login := roundtrip.Step{At: time.Now(), Outcome: roundtrip.Succeeded}
-	if hasFault || r.isPasswordWrong {
-		login.Outcome = roundtrip.Denied
+	if !hasFault && !r.isPasswordWrong {
+		return logIn(roundtrip.Succeeded)
 	}
-	return roundtrip.Data{IsRefused: login.Outcome == roundtrip.Denied, Attempts: []roundtrip.Attempt{{Login: login}}}
+
+	data := logIn(roundtrip.Denied)
+	if hasFault && r.hasServerError {
+		data.Attempts = append(data.Attempts, roundtrip.Attempt{Login: roundtrip.Step{Outcome: roundtrip.Failed, Request: "the login request"}})
+	}
+	return data
 }
 
 func TestAnUnexplainedRefusalHoldsLoginsBackUntilThePasswordChanges(t *testing.T) {
@@ -84,14 +98,13 @@ func TestAnUnexplainedRefusalHoldsLoginsBackUntilThePasswordChanges(t *testing.T
 		r := timer{t: t, dir: t.TempDir(), isPasswordWrong: true}
 		assert.Equal(t, []int{1, 0}, []int{r.run(false), r.run(false)})
 
-		state := begin(t, r.dir, "made-up")
-		assert.False(t, state.Review(report.Report{}))
-		assert.NotZero(t, state.Records()[user].RefusedAt, "a run of other checks changes nothing")
+		peek(t, r.dir, roundtrip.Turn{User: "other@example.com"})
+		assert.False(t, peek(t, r.dir, turn).MayLogIn(), "a run with another account changes nothing")
 
 		content, err := os.ReadFile(filepath.Join(r.dir, fileName))
 		require.NoError(t, err)
 		assert.NotContains(t, string(content), "made-up")
-		assert.Zero(t, begin(t, r.dir, "new").Records()[user].RefusedAt)
+		assert.True(t, peek(t, r.dir, roundtrip.Turn{User: user, Password: "new"}).MayLogIn())
 	})
 }
 
@@ -100,21 +113,23 @@ func TestLoginsPauseOnlyWhileTheFaultLasts(t *testing.T) {
 		r := timer{t: t, dir: t.TempDir()}
 		for range 5 {
 			assert.Equal(t, []int{1, 0}, []int{r.run(true), r.run(true)})
-			assert.Equal(t, "blocked by HAProxy", begin(t, r.dir, "made-up").Records()[user].Last.RefusedDuring)
+			assert.Equal(t, "blocked by HAProxy", peek(t, r.dir, turn).Last.RefusedDuring)
 			assert.Equal(t, []int{1, 1}, []int{r.run(false), r.run(false)})
 		}
 	})
 }
 
-func TestARefusalAfterAServerErrorPausesNothing(t *testing.T) {
-	state := begin(t, t.TempDir(), "made-up")
-	state.Note(observed(t, roundtrip.Data{IsRefused: true, Attempts: []roundtrip.Attempt{
-		{Way: roundtrip.Webmail, Login: roundtrip.Step{Outcome: roundtrip.Failed, Request: "the login request"}},
-		{Way: roundtrip.Submission, Login: roundtrip.Step{At: time.Now(), Outcome: roundtrip.Denied}},
-	}}, nil))
+func TestARefusalAfterAServerErrorPausesOnlyADoubtfulPassword(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := timer{t: t, dir: t.TempDir(), hasServerError: true}
+		assert.Equal(t, []int{1, 0}, []int{r.run(true), r.run(true)}, "it has never logged in")
+		assert.Equal(t, []int{1, 1, 1, 1}, []int{r.run(false), r.run(true), r.run(true), r.run(true)})
 
-	state.Review(report.Report{Findings: []report.Result{{Check: checkid.AccessRoundTrip, Target: user, Status: checks.Skip, Message: "blocked"}}})
-	assert.Zero(t, state.Records()[user].RefusedAt)
+		r.isPasswordWrong = true
+		require.Equal(t, 1, r.run(false))
+		time.Sleep(roundtrip.RetryInterval)
+		assert.Equal(t, []int{1, 0}, []int{r.run(true), r.run(true)}, "it was refused without a fault")
+	})
 }
 
 func TestAFlappingFaultRetriesAWrongPasswordThreeTimesADay(t *testing.T) {
@@ -132,82 +147,144 @@ func TestAFlappingFaultRetriesAWrongPasswordThreeTimesADay(t *testing.T) {
 	})
 }
 
-func TestARunThatMayHaveSentHoldsTheNextOneBack(t *testing.T) {
-	isDue := func(state *State) bool { return state.Records()[user].IsSendingDue() }
-	failed := roundtrip.Data{Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: roundtrip.Failed}}}}
-
+func TestARunThatIsCutShort(t *testing.T) {
 	dir := t.TempDir()
-	assert.True(t, isDue(begin(t, dir, "")))
-	assert.False(t, isDue(begin(t, dir, "")), "the first run was killed")
+	cutShort := func(data roundtrip.Data) roundtrip.Record {
+		state := newState(t, dir)
+		begin(t, state, turn)
+		state.End(turn, data, false)
+		return peek(t, dir, turn)
+	}
 
-	dir = t.TempDir()
-	state := begin(t, dir, "")
-	state.Note(observed(t, failed, nil), observed(t, roundtrip.Data{}, nil))
-	require.NoError(t, state.Finish())
+	failed := roundtrip.Data{Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: roundtrip.Failed}}}}
+	state := newState(t, dir)
+	begin(t, state, turn)
+	state.End(turn, failed, true)
 
-	state = begin(t, dir, "")
-	assert.True(t, isDue(state), "nothing was sent")
-	state.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{}}}, &checks.ProbeError{}))
-	assert.False(t, isDue(state), "a retry must not send again")
-	assert.Equal(t, failed.Attempts, state.Records()[user].Last.Attempts, "an interrupted run cancels no failure")
+	record := cutShort(roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{}}})
+	assert.Equal(t, failed.Attempts, record.Last.Attempts, "it cancels no failure")
+	assert.NotZero(t, record.Last.SentAt)
+	assert.False(t, record.WasKilled())
 
-	state, err := tryBegin(filepath.Join(dir, "missing"), "")
-	require.ErrorContains(t, err, "no test message is sent")
-	assert.False(t, isDue(state))
+	assert.False(t, cutShort(logIn(roundtrip.Denied)).MayLogIn())
 }
 
-func TestASecondLookSendsAgainOnlyAfterAFailure(t *testing.T) {
-	for outcome, wantDue := range map[roundtrip.Outcome]bool{roundtrip.Failed: true, roundtrip.Succeeded: false} {
-		state := begin(t, t.TempDir(), "")
-		state.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: outcome}}}}, nil))
+func TestARunThatIsKilledHoldsTheNextOnesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := timer{t: t, dir: t.TempDir()}
+		kill := func(turn roundtrip.Turn) {
+			state := newState(t, r.dir)
+			begin(t, state, turn)
+			state.unlock()
+		}
 
-		state.AllowResending()
-		assert.Equal(t, wantDue, state.Records()[user].IsSendingDue(), outcome)
-	}
+		kill(roundtrip.Turn{User: user, Password: turn.Password, OnlyLogsIn: true})
+		assert.False(t, peek(t, r.dir, turn).WasKilled(), "it has sent nothing")
+
+		kill(turn)
+		_, err := newState(t, r.dir).Begin(t.Context(), turn)
+		require.ErrorIs(t, err, errKilled, "the password may have been refused")
+
+		time.Sleep(roundtrip.SendInterval)
+		require.Equal(t, 1, r.run(false))
+		kill(turn)
+		assert.Equal(t, 1, r.run(false))
+		assert.True(t, peek(t, r.dir, turn).WasKilled())
+	})
+}
+
+func TestTheLockIsHeldOnlyForTheRoundTrips(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		store, err := history.Open(dir)
+		require.NoError(t, err)
+		defer store.Close()
+
+		first, second := newState(t, dir), roundtrip.Turn{User: "other@example.com"}
+		begin(t, first, turn)
+		begin(t, first, second)
+		first.End(second, roundtrip.Data{}, false)
+
+		_, err = newState(t, dir).Begin(t.Context(), turn)
+		require.ErrorIs(t, err, roundtrip.ErrBusy)
+
+		time.AfterFunc(roundtrip.MaxTransitTime, func() { first.End(turn, logIn(roundtrip.Denied), true) })
+		assert.False(t, peek(t, dir, turn).MayLogIn(), "it has waited, and knows the refusal")
+	})
+}
+
+func TestOnlyTheFirstLookTestsNow(t *testing.T) {
+	dir := t.TempDir()
+	state := New(dir, true, nil)
+
+	record, err := state.Begin(t.Context(), turn)
+	require.NoError(t, err)
+	assert.Nil(t, record)
+	state.End(turn, logIn(roundtrip.Denied), true)
+	state.EndLook()
+
+	assert.False(t, begin(t, state, turn).MayLogIn())
+	state.End(turn, roundtrip.Data{}, false)
+}
+
+func TestAnUnwritableDirectoryAllowsOnlyATestNow(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(dir, nil, 0o600))
+
+	_, err := newState(t, dir).Begin(t.Context(), turn)
+	require.ErrorContains(t, err, "limits cannot be kept in "+dir)
+
+	var warnings []string
+	state := New(dir, true, func(messages ...string) { warnings = messages })
+	record, err := state.Begin(t.Context(), turn)
+	require.NoError(t, err)
+	assert.Nil(t, record)
+	assert.Len(t, warnings, 1)
+	state.End(turn, logIn(roundtrip.Succeeded), true)
+
+	records, testsNow := state.BeginFleet(t.Context(), []roundtrip.Turn{turn})
+	assert.Nil(t, records, "the proxy keeps the limits")
+	assert.True(t, testsNow)
 }
 
 func TestADamagedFileIsStartedAnew(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, fileName), []byte(`{"a": [`), 0o600))
 
-	state, err := tryBegin(dir, "")
-	require.ErrorContains(t, err, "is started anew")
-	assert.True(t, state.Records()[user].IsSendingDue())
-	begin(t, dir, "")
+	var warnings []string
+	state := New(dir, false, func(messages ...string) { warnings = messages })
+	assert.Zero(t, begin(t, state, turn))
+	state.End(turn, roundtrip.Data{}, false)
+
+	require.Len(t, warnings, 1)
+	assert.Contains(t, warnings[0], "is started anew")
+	peek(t, dir, turn)
 }
 
-func TestARunThatOnlyLogsInDoesNotChangeWhenMessagesAreDue(t *testing.T) {
-	dir := t.TempDir()
-	beginLogins := func(dir string) (*State, error) {
-		return BeginLogins(dir, []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return "", nil })
+func TestAFleetRunKeepsWhatTheProxyHasFound(t *testing.T) {
+	dir, turns := t.TempDir(), []roundtrip.Turn{turn}
+	observedBy := func(vantage string, data roundtrip.Data) runner.Node {
+		encoded, err := json.Marshal(data)
+		require.NoError(t, err)
+		return runner.Node{Observations: []checks.Observation{
+			{Kind: roundtrip.ProbeKind, Vantage: vantage, Target: checks.Target[json.RawMessage]{Name: user}, Data: encoded},
+		}}
 	}
 
-	_, err := beginLogins(dir)
-	require.NoError(t, err)
-	full := begin(t, dir, "")
-	assert.True(t, full.Records()[user].IsSendingDue(), "even if it was killed")
+	state := newState(t, dir)
+	records, _ := state.BeginFleet(t.Context(), turns)
+	assert.True(t, records[user].MayLogIn())
+	state.EndFleet(turns, []runner.Node{observedBy("mbox1", roundtrip.Data{}), observedBy("proxy1", logIn(roundtrip.Denied))})
+	state.Review(t.Context(), report.Report{Findings: []report.Result{
+		{Check: checkid.AccessRoundTrip, Target: user, Vantage: "mbox1", Status: checks.Skip, Message: "a proxy makes the round trip"},
+		{Check: checkid.AccessRoundTrip, Target: user, Vantage: "proxy1", Status: checks.Warn},
+	}})
 
-	full.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: roundtrip.Failed}}}}, nil))
-	require.NoError(t, full.Finish())
-	state, err := beginLogins(dir)
-	require.NoError(t, err)
-	state.AllowResending()
-	assert.False(t, state.Records()[user].IsSendingDue())
+	records, _ = state.BeginFleet(t.Context(), turns)
+	state.EndFleet(turns, nil)
+	assert.False(t, records[user].MayLogIn())
+	assert.Empty(t, records[user].Last.RefusedDuring)
 
-	state, err = beginLogins(filepath.Join(dir, fileName))
-	assert.ErrorContains(t, err, "does not log in")
-	assert.Nil(t, state)
-}
-
-func TestARunThatOnlyLogsInKeepsWhatAFullRunHasStoredMeanwhile(t *testing.T) {
-	dir := t.TempDir()
-	logins, err := BeginLogins(dir, []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return "", nil })
-	require.NoError(t, err)
-
-	full := begin(t, dir, "")
-	full.Note(observed(t, roundtrip.Data{Attempts: []roundtrip.Attempt{{}}, SentAt: time.Now()}, nil))
-	require.NoError(t, full.Finish())
-
-	require.NoError(t, logins.Finish())
-	assert.False(t, begin(t, dir, "").Records()[user].IsSendingDue())
+	_, err := records.Begin(t.Context(), roundtrip.Turn{User: "other@example.com"})
+	assert.Error(t, err, "an account without a record is not used")
 }

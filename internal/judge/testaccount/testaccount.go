@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/mailserver"
 	"carbonio-check/internal/x/fielderr"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -26,12 +25,10 @@ const maxAccounts = 50
 var Setting = &checks.Setting[Mailbox]{
 	Key: "mailbox",
 	Doc: "The test account, which the command test-account creates. With round_trip, each run of access.roundtrip logs in " +
-		"with it, and sends messages to it. With outage_logins too, each run of \"outages --changes\" logs in with it, and " +
-		"sends nothing. more_accounts lists one account for each further mailstore. Only --mail-flow " +
-		"uses server, which must offer IMAP with TLS. The test messages are deleted after they arrive. Other messages " +
-		"are not changed.",
-	Sample: `server: mail.example.com        # port 993, or HOST:PORT, or imaps://HOST
-user: carbonio-check@example.com
+		"with it, and sends messages to it once an hour. Without round_trip, only --mail-flow uses it. With outage_logins, each " +
+		"run of \"outages --changes\" logs in too, and sends nothing. more_accounts lists one account for each further " +
+		"mailstore. The test messages are deleted after they arrive. Other messages are not changed.",
+	Sample: `user: carbonio-check@example.com
 password: {file: /root/mailbox.password}
 round_trip: true
 outage_logins: true
@@ -42,10 +39,15 @@ more_accounts:
 	Check:   Mailbox.validate,
 }
 
+// MailFlow asks for a round trip now.
+var MailFlow = &checks.Setting[bool]{
+	Flag: "mail-flow",
+	Doc: "Make the test account's round trip (access.roundtrip) now, even if it was made in the last hour or its login was " +
+		"refused. A test message must arrive. Do not use this option in a monitor.",
+}
+
 // Mailbox is the value of the [Setting].
 type Mailbox struct {
-	// Server is the IMAP server for --mail-flow, as a host or a URL; see [mailserver.ParseIMAP].
-	Server   string             `yaml:"server" json:"server"`
 	User     string             `yaml:"user" json:"user"`
 	Password platform.SecretRef `yaml:"password" json:"password"`
 
@@ -61,32 +63,27 @@ type Login struct {
 	Password platform.SecretRef `yaml:"password" json:"password"`
 }
 
-// An Account is the mailbox that receives the message of --mail-flow, and the IMAP server that serves it.
-type Account struct {
-	Server   string             `json:"server"`
-	User     string             `json:"user"`
-	Password platform.SecretRef `json:"password"`
-}
-
-// Account returns the account for --mail-flow.
-func (m Mailbox) Account() Account {
-	return Account{Server: m.Server, User: m.User, Password: m.Password}
-}
-
-// RoundTripLogins returns the accounts of the round trip, or nil if it is switched off.
-func (m Mailbox) RoundTripLogins() []Login {
-	if !m.RoundTrip {
+func (m Mailbox) logins() []Login {
+	if m.User == "" {
 		return nil
 	}
 	return slices.Concat([]Login{{User: m.User, Password: m.Password}}, m.MoreAccounts)
 }
 
+// RoundTripLogins returns the accounts of the run's round trip, or nil if it makes none.
+func RoundTripLogins(scope checks.Scope) []Login {
+	if mailbox := Setting.Value(scope); mailbox.RoundTrip || MailFlow.Value(scope) {
+		return mailbox.logins()
+	}
+	return nil
+}
+
 // Names holds the names of the configured test accounts in lower case.
 type Names []string
 
-// RoundTripNames returns the accounts of the round trip.
-func (m Mailbox) RoundTripNames() Names {
-	return xslices.Map(m.RoundTripLogins(), func(login Login) string { return strings.ToLower(login.User) })
+// Names returns the configured accounts. Even without round_trip, an earlier run may have used them.
+func (m Mailbox) Names() Names {
+	return xslices.Map(m.logins(), func(login Login) string { return strings.ToLower(login.User) })
 }
 
 // Has reports whether a name in a log is that of a test account. Another node may have one that is not configured here, so
@@ -101,14 +98,10 @@ func (m Mailbox) validate() error {
 	switch {
 	case len(m.MoreAccounts) >= maxAccounts:
 		return fielderr.Wrap("more_accounts", fmt.Errorf("expected fewer than %d accounts", maxAccounts))
-	case m.Account() == (Account{}) && !m.RoundTrip && len(m.MoreAccounts) == 0:
+	case m.User == "" && m.Password == (platform.SecretRef{}) && !m.RoundTrip && len(m.MoreAccounts) == 0:
 		return nil
 	}
 
-	// Any other mistake in the server is left to --mail-flow, so that it does not stop the runs that never use the mailbox.
-	if _, err := mailserver.ParseIMAP(m.Server); m.Server == "" && !m.RoundTrip {
-		return fielderr.Wrap("server", err)
-	}
 	if err := (Login{User: m.User, Password: m.Password}).validate(); err != nil {
 		return err
 	}

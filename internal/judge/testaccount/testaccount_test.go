@@ -18,8 +18,7 @@ func TestValidation(t *testing.T) {
 
 	for _, valid := range []Mailbox{
 		{},
-		{Server: "mail.example.com", User: "a@example.com", Password: secret},
-		{Server: "mail.example.com:7993", User: "a@example.com", Password: secret},
+		{User: "a@example.com", Password: secret},
 		withMore(),
 		withMore(second),
 	} {
@@ -30,10 +29,9 @@ func TestValidation(t *testing.T) {
 		mailbox Mailbox
 		want    string
 	}{
-		{Mailbox{Server: "mail.example.com", User: "a", Password: secret}, "user: expected an email address"},
-		{Mailbox{Server: "mail.example.com", User: "a@example.com> b@c", Password: secret}, "user: expected an email address"},
-		{Mailbox{User: "a@example.com", Password: secret}, "server: "},
-		{Mailbox{Server: "mail.example.com", User: "a@example.com"}, "password: "},
+		{Mailbox{User: "a", Password: secret}, "user: expected an email address"},
+		{Mailbox{User: "a@example.com> b@c", Password: secret}, "user: expected an email address"},
+		{Mailbox{User: "a@example.com"}, "password: "},
 		{Mailbox{RoundTrip: true}, "user: expected an email address"},
 		{withMore(Login{User: "b@example.com"}), "more_accounts: password: "},
 		{withMore(Login{User: "A@example.com", Password: secret}), "more_accounts: A@example.com is listed twice"},

@@ -134,7 +134,7 @@ func (s *Session) Select(name string) (Folder, error) {
 type Message struct {
 	UID      int
 	Received time.Time
-	// Header has only the fields From, Subject and Message-ID.
+	// Header has only the fields From and Subject.
 	Header textproto.MIMEHeader
 }
 
@@ -148,7 +148,7 @@ func (s *Session) FetchFrom(position int) ([]Message, error) {
 }
 
 func (s *Session) fetch(command string) ([]Message, error) {
-	responses, err := s.run(command + " (UID INTERNALDATE BODY.PEEK[HEADER.FIELDS (FROM SUBJECT MESSAGE-ID)])")
+	responses, err := s.run(command + " (UID INTERNALDATE BODY.PEEK[HEADER.FIELDS (FROM SUBJECT)])")
 
 	var messages []Message
 	for _, response := range responses {
@@ -165,19 +165,6 @@ func (s *Session) fetch(command string) ([]Message, error) {
 		messages = append(messages, message)
 	}
 	return messages, err
-}
-
-// Search returns the UIDs of the messages that meet the criteria.
-func (s *Session) Search(criteria string) ([]string, error) {
-	responses, err := s.run("UID SEARCH " + criteria)
-
-	var uids []string
-	for _, response := range responses {
-		if list, ok := strings.CutPrefix(response.text, "* SEARCH"); ok {
-			uids = append(uids, strings.Fields(list)...)
-		}
-	}
-	return uids, err
 }
 
 // Remove deletes the messages with the UIDs for good. It uses UID EXPUNGE (RFC 4315), which leaves other messages alone even

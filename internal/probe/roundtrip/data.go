@@ -14,11 +14,11 @@ type Data struct {
 	Attempts []Attempt `json:"Attempts,omitempty"`
 	// IsRefused is set if the first login was denied, after which nothing else was tried.
 	IsRefused bool `json:"IsRefused,omitempty"`
-	// RefusedDuring names the fault of the platform that may explain the refusal. Only the record of a scheduled run has it.
+	// RefusedDuring names the fault of the platform that may explain the refusal. Only a record has it.
 	RefusedDuring string `json:"RefusedDuring,omitempty"`
 	// IsFull is set if the account's quota has no room for the messages, so none was sent.
 	IsFull bool `json:"IsFull,omitempty"`
-	// SentAt is when a server may last have accepted a message of this run, or of an earlier scheduled run.
+	// SentAt is when a server may last have accepted a message of this run, or of an earlier one.
 	SentAt time.Time `json:"SentAt,omitzero"`
 	// Mailbox is the step that lists and removes the messages.
 	Mailbox Step `json:"Mailbox,omitzero"`
@@ -57,13 +57,16 @@ type Attempt struct {
 	Switch Switch `json:"Switch,omitzero"`
 	// FailedPath is a request of webmail's pages that has failed, although the login has not.
 	FailedPath string `json:"FailedPath,omitempty"`
-	// Send and Message may be those of an earlier scheduled run.
+	// Send and Message may be those of an earlier run.
 	Send    Step    `json:"Send,omitzero"`
 	Message Message `json:"Message,omitzero"`
 }
 
 // IsLate reports whether the attempt's message was accepted, and has not arrived in time.
 func (a Attempt) IsLate() bool { return a.Message.Folder == "" && a.Message.Waited > 0 }
+
+// isAwaited reports whether the attempt's message was accepted, and has not been seen to arrive.
+func (a Attempt) isAwaited() bool { return a.Send.Outcome == Succeeded && a.Message.Folder == "" }
 
 // A Switch is a setting in LDAP that switches a way off.
 type Switch struct {
@@ -109,6 +112,11 @@ type Step struct {
 	Contact peer.Contact `json:"Contact,omitzero"`
 	// Obstacle is set if the outcome is Untested.
 	Obstacle Obstacle `json:"Obstacle,omitempty"`
+}
+
+// mayHaveDelivered reports whether a server has accepted a message, or has taken all of it without a reply.
+func (s Step) mayHaveDelivered() bool {
+	return s.Outcome == Succeeded || (s.Request == endOfDataRequest || s.Request == sendMessageRequest) && s.Reply == ""
 }
 
 // An Outcome says how a step has ended.

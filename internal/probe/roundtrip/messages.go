@@ -69,12 +69,13 @@ func (t *trip) exchangeMessages(ctx context.Context, mailbox mailbox) error {
 	if err := t.collect(mailbox, nil); err != nil {
 		return err
 	}
-	if t.data.IsFull || t.Schedule != nil && !t.maySendOnSchedule(ctx) || ctx.Err() != nil {
+	due := t.listDueLegs(ctx)
+	if t.data.IsFull || len(due) == 0 || ctx.Err() != nil {
 		return nil
 	}
 
 	began := time.Now()
-	tags, missing := t.send()
+	tags, missing := t.send(due)
 	sentAt, nextQueueLook := time.Now(), firstQueueLook
 
 	var fate Message
@@ -142,10 +143,10 @@ func (t *trip) listQueue(ctx context.Context) (_ []QueuedMessage, isKnown bool) 
 
 // send sends a message on each leg that can. It returns the tags of all of them, because even a message that was refused
 // may have left a copy, and the legs whose message was accepted.
-func (t *trip) send() (tags []string, accepted []*leg) {
+func (t *trip) send(legs []*leg) (tags []string, accepted []*leg) {
 	var sending sync.WaitGroup
 	var tried []*leg
-	for _, leg := range t.legs {
+	for _, leg := range legs {
 		sender, canSend := leg.session.(sender)
 		if leg.Way == Port25 {
 			sender, canSend = port25{t, server{Endpoint: leg.route.Endpoints[0], node: leg.Node}}, true
@@ -164,8 +165,7 @@ func (t *trip) send() (tags []string, accepted []*leg) {
 	sending.Wait()
 
 	for _, leg := range tried {
-		// A server that has not replied may still deliver the message.
-		if leg.Send.Outcome == Succeeded || leg.Send.Request != "" && leg.Send.Reply == "" {
+		if leg.Send.mayHaveDelivered() {
 			t.data.SentAt = leg.Send.At
 		}
 

@@ -3,7 +3,7 @@
 //
 // It is safe to repeat. It writes only to the account itself, and only if it can remove the messages again (messages.go).
 // The password goes only to a server that proves its identity (connection.go), and if the first login is denied, no other
-// is tried. Scheduled runs hold back even more (schedule.go).
+// is tried. The runs limit their messages and refused logins (schedule.go).
 package roundtrip
 
 import (
@@ -55,7 +55,7 @@ type Plan struct {
 	Routes []Route
 	// OnlyLogsIn is set if no message is sent, searched or removed.
 	OnlyLogsIn bool
-	// Schedule is nil unless the run is scheduled.
+	// Schedule is nil if a person wants a test now, whatever earlier runs have done.
 	Schedule *Record
 	// ListQueue returns the account's messages in this node's queue. It is nil if the node is no MTA.
 	ListQueue func(context.Context) ([]QueuedMessage, error)
@@ -101,7 +101,7 @@ type trip struct {
 	// lifetime ends all connections. It outlasts the caller's context by the grace period.
 	lifetime context.Context // Sessions live longer than the calls that open them.
 
-	// earlier is the last scheduled round trip, whose results stand until this one has newer ones.
+	// earlier is the last round trip, whose results stand until this one has newer ones.
 	earlier Data
 	legs    []*leg
 	data    Data
@@ -129,7 +129,7 @@ func Run(ctx context.Context, host checks.Host, plan Plan) (Data, error) {
 	}
 	if plan.Schedule != nil {
 		t.earlier = plan.Schedule.Last
-		if !plan.Schedule.mayLogIn() {
+		if !plan.Schedule.MayLogIn() {
 			return t.earlier, nil
 		}
 	}

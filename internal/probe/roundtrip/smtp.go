@@ -20,6 +20,7 @@ import (
 const (
 	// RecipientRequest names the command whose refusal may concern only the account.
 	RecipientRequest = "RCPT"
+	endOfDataRequest = "the end of DATA"
 
 	errNotSMTP = dial.UnexpectedReplyError("working mail server")
 
@@ -151,7 +152,7 @@ func (s *smtpSession) send(subject string) error {
 	_, domain, _ := strings.Cut(s.user, "@")
 	messageID := MessageIDPrefix + strings.TrimPrefix(subject, SubjectPrefix) + "@" + domain
 
-	_, err := s.run("the end of DATA", strings.Join([]string{
+	_, err := s.run(endOfDataRequest, strings.Join([]string{
 		"From: <" + s.user + ">",
 		"To: <" + s.user + ">",
 		"Subject: " + subject,

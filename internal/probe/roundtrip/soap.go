@@ -103,7 +103,7 @@ func (w *webSession) send(subject string) error {
 	for attempt := 1; ; attempt++ {
 		err := w.call("SendMsg", mailNamespace, element{"m": message}, new(struct{}))
 		if !errors.As(err, new(refusal)) || !w.HasSeveralMTAs || attempt == maxSendAttempts {
-			return during("SendMsgRequest", err)
+			return during(sendMessageRequest, err)
 		}
 	}
 }

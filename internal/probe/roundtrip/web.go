@@ -26,7 +26,8 @@ const (
 	// LoginPageRequest names the requests that nginx answers without a mailbox.
 	LoginPageRequest = "the request for the login page"
 	// authRequest names the request with the password, in either edition.
-	authRequest = "the login request"
+	authRequest        = "the login request"
+	sendMessageRequest = "SendMsgRequest"
 
 	// HTTPReplyPrefix starts a reply that has only a status, which is mostly that of nginx.
 	HTTPReplyPrefix = "HTTP "

@@ -18,10 +18,8 @@ import (
 
 const (
 	smtpPort       = 25
-	imapPort       = 143
 	smtpsPort      = 465
 	submissionPort = 587
-	imapsPort      = 993
 )
 
 // portsByService holds the names that /etc/services has for the mail ports. Postfix accepts them in place of a number.
@@ -29,8 +27,6 @@ var portsByService = map[string]int{
 	"smtp": smtpPort, "mail": smtpPort,
 	"smtps": smtpsPort, "submissions": smtpsPort, "ssmtp": smtpsPort, "urd": smtpsPort,
 	"submission": submissionPort, "msa": submissionPort,
-	"imap": imapPort, "imap2": imapPort,
-	"imaps": imapsPort,
 }
 
 var (
@@ -41,7 +37,7 @@ var (
 
 // A Server is the address of a mail server, and the way to talk to it.
 type Server struct {
-	// Scheme is smtp, smtps or imaps.
+	// Scheme is smtp or smtps.
 	Scheme string
 	Host   string
 	Port   int
@@ -61,19 +57,6 @@ func ParseSMTP(text string) (Server, error) {
 	}
 	return Server{}, fmt.Errorf(
 		"expected the form HOST, HOST:PORT, smtp://HOST:587 for STARTTLS, or smtps://HOST:465 for TLS, but %w", err)
-}
-
-// ParseIMAP returns the IMAP server that text names. Its connection starts with TLS on any port.
-func ParseIMAP(text string) (Server, error) {
-	server, err := parse(text)
-	switch {
-	case err != nil:
-	case server.Scheme == "imaps", server.Scheme == "":
-		return server.withDefaults("imaps"), nil
-	default:
-		err = errors.New("the scheme is not imaps://, and STARTTLS is not supported")
-	}
-	return Server{}, fmt.Errorf("expected the form HOST, HOST:PORT or imaps://HOST:993, but %w", err)
 }
 
 // parse returns the parts that text has, and leaves the others empty.
@@ -133,7 +116,7 @@ func (s Server) Address() string { return net.JoinHostPort(s.Host, strconv.Itoa(
 func (s Server) HasImplicitTLS() bool { return s.Scheme != "smtp" }
 
 // Explain returns the error of a connection, with advice if the port usually belongs to another scheme.
-// The parsers accept such a pair, because a server may use any port.
+// The parser accepts such a pair, because a server may use any port.
 func (s Server) Explain(err error) error {
 	usual := s
 	switch {
@@ -141,8 +124,6 @@ func (s Server) Explain(err error) error {
 		usual.Scheme = "smtps"
 	case s.Scheme == "smtps" && (s.Port == smtpPort || s.Port == submissionPort):
 		usual.Scheme = "smtp"
-	case s.Scheme == "imaps" && s.Port == imapPort:
-		usual.Port = imapsPort
 	default:
 		return err
 	}

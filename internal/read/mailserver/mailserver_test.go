@@ -39,11 +39,9 @@ func TestRefusalsRepeatNothing(t *testing.T) {
 		"hunter2://a":          "the scheme",
 		"imap://a":             "the scheme",
 	} {
-		for _, parse := range []func(string) (Server, error){ParseSMTP, ParseIMAP} {
-			_, err := parse(text)
-			require.ErrorContains(t, err, want, text)
-			assert.NotContains(t, err.Error(), "hunter2")
-		}
+		_, err := ParseSMTP(text)
+		require.ErrorContains(t, err, want, text)
+		assert.NotContains(t, err.Error(), "hunter2")
 	}
 }
 
@@ -51,7 +49,6 @@ func TestExplain(t *testing.T) {
 	for server, want := range map[Server]string{
 		{"smtp", "a", 465}:  "try smtps://a:465$",
 		{"smtps", "a", 587}: "try smtp://a:587$",
-		{"imaps", "a", 143}: "try imaps://a:993$",
 		{"smtps", "a", 465}: "^EOF$",
 	} {
 		assert.Regexp(t, want, server.Explain(io.EOF))
@@ -60,20 +57,18 @@ func TestExplain(t *testing.T) {
 
 // Errors show a valid server, so it must not be able to hold a login.
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{"smtp://a.example.net:587", "imaps://[::1]/", "smtp://ann:secret@a", "[a]:smtps", "fe80::1%a"} {
+	for _, seed := range []string{"smtp://a.example.net:587", "smtps://[::1]/", "smtp://ann:secret@a", "[a]:smtps", "fe80::1%a"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, parse := range []func(string) (Server, error){ParseSMTP, ParseIMAP} {
-			server, err := parse(text)
-			if err != nil {
-				continue
-			}
-			assert.NotContains(t, text, "@")
-
-			again, err := parse(server.Scheme + "://" + server.Address())
-			require.NoError(t, err)
-			assert.Equal(t, server, again)
+		server, err := ParseSMTP(text)
+		if err != nil {
+			return
 		}
+		assert.NotContains(t, text, "@")
+
+		again, err := ParseSMTP(server.Scheme + "://" + server.Address())
+		require.NoError(t, err)
+		assert.Equal(t, server, again)
 	})
 }

@@ -33,8 +33,7 @@ type Options struct {
 
 // OptionsOf returns the options of a run.
 func OptionsOf(scope checks.Scope) Options {
-	mailbox := testaccount.Setting.Value(scope)
-	return Options{append(mailbox.RoundTripNames(), strings.ToLower(mailbox.User)), streak.HighestThreshold(scope)}
+	return Options{testaccount.Setting.Value(scope).Names(), streak.HighestThreshold(scope)}
 }
 
 // A Tally holds the successes in a node's logs, and the newest failures.

@@ -43,7 +43,7 @@ type Site struct {
 func SiteOf(scope checks.Scope) Site {
 	return Site{
 		nodes:        xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }),
-		testAccounts: testaccount.Setting.Value(scope).RoundTripNames(),
+		testAccounts: testaccount.Setting.Value(scope).Names(),
 		logins:       logins.OptionsOf(scope),
 		keptFailures: streak.HighestThreshold(scope),
 		needsDay:     scope.IsSelected(checkid.MailSenders),

@@ -90,7 +90,7 @@ func (a failedAttempt) isEarlyMilterFailure() bool {
 }
 
 // isProbe reports whether a refusal may be that of one of our own tests. None of them sends DATA. That of mail.accepts
-// is addressed to its sender, and those of mail.relay and --mail-flow have the empty sender.
+// is addressed to its sender, and those of mail.relay and the round trip have the empty sender.
 func (s *outcomeSorter) isProbe(a failedAttempt) bool {
 	sender := a.message.sender
 	switch {

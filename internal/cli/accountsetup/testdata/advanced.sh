@@ -62,7 +62,6 @@ set_up carbonio-check-mbox2@example.com mbox2.example.com
 
 config=/etc/carbonio-check/config.yaml
 setting='mailbox:
-  server: webmail.example.com
   user: carbonio-check-mail@example.com
   password: {file: /etc/carbonio-check/carbonio-check-mail@example.com.password}
   round_trip: true

@@ -52,7 +52,6 @@ set_up carbonio-check@example.com mail.example.com
 config=/etc/carbonio-check/config.yaml
 setting='use_by_default: true
 mailbox:
-  server: webmail.example.com
   user: carbonio-check@example.com
   password: {file: /etc/carbonio-check/carbonio-check@example.com.password}
   round_trip: true
