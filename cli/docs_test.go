@@ -77,8 +77,10 @@ func linkFromIndex(module *checks.Module, check *checks.Check) string {
 	name := strings.TrimPrefix(check.ID, module.Name+".")
 	link := fmt.Sprintf(`[%s](checks/%s.md#%s)<a id="%[3]s"></a>`, name, module.Name, markdownAnchor(check))
 
-	if current, _ := checks.TranslateOldCheckName("platform.tolerance", ""); check.ID == current {
-		link += `<a id="platformtolerance"></a>`
+	for _, former := range []string{"mail.flow", "platform.tolerance"} {
+		if current, _ := checks.TranslateOldCheckName(former, ""); check.ID == current {
+			link += `<a id="` + strings.ReplaceAll(former, ".", "") + `"></a>`
+		}
 	}
 	return link
 }

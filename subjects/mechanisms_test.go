@@ -18,7 +18,7 @@ import (
 )
 
 // readersOfOldFormats may name checks and probes, because the files of earlier releases do not describe them.
-var readersOfOldFormats = []string{"report/stored.go", "runner/released_v1_data.go"}
+var readersOfOldFormats = []string{"report/stored.go", "runner/released_mail_flow.go", "runner/released_v1_data.go"}
 
 // A check declares what the runner and the reports need to know about it, so that a new check needs no change in them.
 func TestTheCoreKnowsNoCheckByName(t *testing.T) {
