@@ -201,7 +201,7 @@ func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
 		effects = append(effects, works.Through(way.component, attempt.Node))
 	}
 
-	if hasArrived(attempt) && !j.OnlyLogsIn {
+	if hasArrived(attempt) && !j.OnlyLogsIn && j.describeGap(attempt) == "" {
 		effects = append(effects,
 			userservice.IncomingMail.NotSeen("test mail arrives, but mail from the Internet was not tested"),
 			userservice.OutgoingMail.NotSeen("test mail stays inside, so mail to the Internet was not tested"),

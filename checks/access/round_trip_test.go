@@ -565,7 +565,9 @@ func TestScheduledRoundTrips(t *testing.T) {
 		assert.Equal(t, 3, sent())
 
 		l.queue = queuedLine(time.Now())
-		assert.Equal(t, notSeen, l.runOnSchedule(3*time.Hour).effects(userservice.Webmail), "an old success proves nothing")
+		report = l.runOnSchedule(3 * time.Hour)
+		assert.Equal(t, notSeen, report.effects(userservice.Webmail), "an old success proves nothing")
+		assert.NotContains(t, report.String(), "test mail arrives")
 
 		l.queue = ""
 		l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Inbox, 5 * time.Minute }
