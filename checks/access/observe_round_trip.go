@@ -66,10 +66,6 @@ type tripData struct {
 
 func tripTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[tripParams], error) {
 	logins, mustDeliver := testaccount.RoundTripLogins(scope), testaccount.MailFlow.Value(scope)
-	if mustDeliver && len(logins) == 0 {
-		return nil, errors.New(`--mail-flow needs the setting "mailbox" in the configuration file; see "carbonio-check test-account --help"`)
-	}
-
 	self := scope.Node(scope.Self().Node)
 	_, isInFleet := roundtrip.InFleet.Value(scope)
 

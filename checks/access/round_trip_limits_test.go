@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/checks"
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/judge/testaccount"
@@ -99,9 +98,5 @@ func TestMailFlowPassesOnlyIfAMessageArrives(t *testing.T) {
 
 		l.mailstore.LogIn = func(client fakemail.Client, _ string) error { return fakemail.AuthFailed(client.User) }
 		assert.Contains(t, l.run().problems(), untested)
-
-		l.scope.Settings = checks.Settings{testaccount.MailFlow.Name(): true}
-		_, err := tripProbe.Plan(l.scope, l.host())
-		assert.ErrorContains(t, err, `--mail-flow needs the setting "mailbox"`)
 	})
 }

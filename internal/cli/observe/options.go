@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/runkind"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -160,6 +161,10 @@ func LoadConfig(suite checks.Suite, opts Options) (config.Config, error) {
 	}
 
 	maps.Copy(loaded.Settings, opts.FlagSettings)
+	if opts.hasMailFlow() && len(testaccount.RoundTripLogins(loaded.Scope())) == 0 {
+		return config.Config{}, errNoTestAccount
+	}
+
 	err = opts.Bucket.ApplyTo(&loaded, opts.ConfigPaths)
 	return loaded, err
 }

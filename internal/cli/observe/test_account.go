@@ -4,6 +4,7 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"carbonio-check/checks"
@@ -17,6 +18,8 @@ import (
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
+
+var errNoTestAccount = errors.New(`--mail-flow needs the setting "mailbox" in the configuration file; see "carbonio-check test-account --help"`)
 
 // NewRoundTrips returns the state that keeps the test accounts' limits for a run of the named checks. A person who has just
 // repaired something needs a new answer, and asks for it with --mail-flow, or by naming the check or its subject on a terminal.

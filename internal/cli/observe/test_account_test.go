@@ -25,6 +25,9 @@ func TestMailFlowAddsTheRoundTrip(t *testing.T) {
 	assert.Equal(t, []string{"mail", "access.roundtrip"}, opts.AddMailFlow([]string{"mail"}))
 	assert.Empty(t, opts.AddMailFlow(nil), "no names mean all checks")
 
+	_, err := LoadConfig(checks.Suite{}, opts)
+	assert.ErrorContains(t, err, `--mail-flow needs the setting "mailbox"`)
+
 	opts.Kind = runkind.Outages
 	assert.ErrorContains(t, opts.Validate(), "--mail-flow cannot be used with outages")
 }
