@@ -97,7 +97,7 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 
 	switch obstacle := findUntestedStep(attempt).Obstacle; {
 	case j.RefusedDuring != "", j.isRefusedByFault():
-		return "a fault of the platform may have refused the test account's login"
+		return "a fault of the platform may have refused the test account's login" + j.describePause()
 	case j.IsRefused:
 		return "the test account cannot log in"
 	case obstacle == roundtrip.SwitchedOff:
@@ -133,6 +133,14 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 		return "the test account's message " + ways[attempt.Way].origin + " has not arrived"
 	}
 	return "the test account has sent no message " + ways[attempt.Way].origin
+}
+
+// describePause returns the age of a refusal after which this run has not logged in, as the end of a sentence.
+func (j tripJudge) describePause() string {
+	if !j.isHeldBack() {
+		return ""
+	}
+	return " " + amount.Age(j.result.At.Sub(j.Refusal().Login.At)).String() + " ago; to try now, add --mail-flow"
 }
 
 // describeSwitch returns where the way of an attempt is switched off.

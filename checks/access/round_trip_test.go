@@ -388,6 +388,7 @@ func TestARefusalDuringAFaultDoesNotBlameTheAccount(t *testing.T) {
 		assert.Empty(t, l.eventsOf("connection"))
 		assert.Len(t, paused.problems(), 1, "the old failure of webmail says nothing about now")
 		assert.NotContains(t, paused.String(), "cannot log in")
+		assert.Contains(t, paused.String(), "may have refused the test account's login 1 minute ago")
 		assert.Contains(t, fmt.Sprint(paused[len(paused)-1].Evidence), "haproxy")
 	})
 }
