@@ -87,8 +87,10 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 	merged, err := parseFiles(newSchema(suite), files)
 	merged.local = checks.Settings{}
 	for _, setting := range localSettings {
-		merged.local[setting.Name()] = merged.Settings[setting.Name()]
-		delete(merged.Settings, setting.Name())
+		if value, isSet := merged.Settings[setting.Name()]; isSet {
+			merged.local[setting.Name()] = value
+			delete(merged.Settings, setting.Name())
+		}
 	}
 	return merged, err
 }

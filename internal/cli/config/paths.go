@@ -3,8 +3,8 @@ package config
 import (
 	"path/filepath"
 	"reflect"
-	"slices"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
@@ -12,11 +12,9 @@ import (
 // resolvePaths returns the value of a setting with its relative paths made absolute. They start at configDir, the
 // directory of the configuration file.
 func resolvePaths(configDir string, value any) (any, error) {
-	changeable := reflect.New(reflect.TypeOf(value))
-	changeable.Elem().Set(reflect.ValueOf(value))
-	setting := changeable.Interface()
+	changeable := copyToPointer(value)
 
-	for _, path := range slices.Concat(secrets.FindFilePaths(setting), findCertificatePaths(setting)) {
+	for _, path := range findPaths(changeable.Interface()) {
 		if *path == "" || filepath.IsAbs(*path) {
 			continue
 		}
@@ -29,9 +27,35 @@ func resolvePaths(configDir string, value any) (any, error) {
 	return changeable.Elem().Interface(), nil
 }
 
-// findCertificatePaths returns the paths of a setting that are plain strings, and so cannot be found by their type.
-func findCertificatePaths(setting any) []*string {
-	var paths []*string
+// NamedFiles returns the files that the configuration names: those with secrets and certificates, and the programs of the
+// custom checks with their arguments, any of which may be a file.
+func (c Config) NamedFiles() []string {
+	var files []string
+	for _, settings := range []checks.Settings{c.Settings, c.local} {
+		for _, value := range settings {
+			for _, path := range findPaths(copyToPointer(value).Interface()) {
+				files = append(files, *path)
+			}
+		}
+	}
+
+	for _, entry := range CustomChecks(c.Settings) {
+		files = append(files, entry.Command...)
+	}
+	return files
+}
+
+func copyToPointer(value any) reflect.Value {
+	pointer := reflect.New(reflect.TypeOf(value))
+	pointer.Elem().Set(reflect.ValueOf(value))
+	return pointer
+}
+
+// findPaths returns the paths in the value of a setting, which must be given as a pointer.
+func findPaths(setting any) []*string {
+	paths := secrets.FindFilePaths(setting)
+
+	// These are plain strings, and so cannot be found by their type.
 	switch value := setting.(type) {
 	case *[]platform.Bucket:
 		for i := range *value {
