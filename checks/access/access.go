@@ -296,8 +296,7 @@ var roundTripCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
 	Wants:   testaccount.Setting,
 	Limits: []string{
-		"The check fails if a step fails, or if all messages are lost. A late message is a warning, or a failure with --mail-flow. " +
-			"An account whose first login is refused is a warning.",
+		"The check fails if a step fails, or if a message is late or lost. An account whose first login is refused is a warning.",
 		"Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port 25 are skipped.",
 		limits.Sentence("A way that works takes one message within %s, and a refused password is tried once within %s. "+
 			"--mail-flow, and naming access on a terminal, test now.", amount.Period(roundtrip.SendInterval), amount.Period(roundtrip.RetryInterval)),

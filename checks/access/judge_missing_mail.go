@@ -83,9 +83,6 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	if finding.Status == checks.Warn {
 		finding.Marks.Add(mark.GuessesServices)
 	}
-	if j.mustDeliver() {
-		finding.Status = checks.Fail
-	}
 
 	isOfUsers := slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 })
 	if isOfUsers && !slices.ContainsFunc(effects, func(effect userservice.Effect) bool { return effect.Service == userservice.OutgoingMail }) {

@@ -73,7 +73,8 @@ func (judges tripJudges) judge() []checks.Finding {
 
 	// Skips and warnings must not let --mail-flow pass without a message.
 	isProblem := func(finding checks.Finding) bool {
-		return finding.Status == checks.Fail || finding.Status == checks.Unknown
+		harmsUsers := slices.ContainsFunc(finding.Effects, userservice.Effect.HarmsUsers) // The diagnosis makes that a failure.
+		return finding.Status == checks.Fail || finding.Status == checks.Unknown || harmsUsers
 	}
 	hasDelivered := func(j tripJudge) bool { return slices.ContainsFunc(j.Attempts, hasArrived) }
 	i := slices.IndexFunc(judges, tripJudge.mustDeliver)

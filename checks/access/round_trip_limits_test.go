@@ -94,7 +94,7 @@ func TestMailFlowPassesOnlyIfAMessageArrives(t *testing.T) {
 		l.loseMail(":25")
 		problems := l.run().problems()
 		require.Len(t, problems, 1)
-		assert.Contains(t, problems[0], "fail: test mail to port 25 was accepted")
+		assert.Contains(t, problems[0], "test mail to port 25 was accepted, but is in no queue")
 
 		l.mailstore.LogIn = func(client fakemail.Client, _ string) error { return fakemail.AuthFailed(client.User) }
 		assert.Contains(t, l.run().problems(), untested)

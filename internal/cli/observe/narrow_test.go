@@ -49,7 +49,7 @@ logins:
   directory: {user: cn=config, password: {env: ldap}}
   postgres: {user: admin, password: {env: postgres}}
   mesh_token: {env: mesh}
-mailbox: {server: mail.example.com, user: ann@example.com, password: {env: mailbox}}
+mailbox: {user: ann@example.com, password: {env: mailbox}}
 site: [{name: old, command: [check, Plum-overridden], components: ["*"]}]
 ---
 site:
