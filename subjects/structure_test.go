@@ -34,7 +34,7 @@ var allowedImports = map[string][]string{
 	"fixtures/demo":       append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/handmade":   append([]string{"runner", "internal/diagnosis"}, forSubjects...),
 	"fixtures/manual":     {"checks/checkstest", "fixtures/checkout", "report"},
-	"fixtures/verdicts":   append([]string{"report", "runner", "internal/cli/reporting", "fixtures/screen"}, forSubjects...),
+	"fixtures/verdicts":   append([]string{"report", "runner", "internal/cli", "fixtures/screen"}, forSubjects...),
 	"fixtures/summaries":  append([]string{"report", "runner", "internal/diagnosis", "fixtures/screen"}, forSubjects...),
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
 	"fleet":               {"ansible", "report/terminal"},
