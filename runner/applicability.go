@@ -91,6 +91,9 @@ func (v probingNode) exclusionOf(
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
 		return exclusion{reason: "this machine is not a node of the platform", isForOthers: true}
 	case v.waitsToBeNamed(check, scope):
+		if named, _ := soleserver.NamedSetting.Value(scope); named == check.Wants.Name() {
+			return exclusion{}
+		}
 		return exclusion{reason: "with a list of names, this runs before the installation only if you name it"}
 	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope):
 		return exclusion{}

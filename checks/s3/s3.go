@@ -197,7 +197,7 @@ var endpointCheck = &checks.Check{
 	Wants:      BucketsSetting,
 	Limits: []string{
 		"Before the installation, a list of names or /etc/hosts does not show which nodes become mailstores. The checks then " +
-			"run only if you name them, as in \"fleet s3\", and every node gets the keys.",
+			"run only if you name them, as in \"fleet s3\", which sends every node the keys. With a list, --bucket names them too.",
 		"On Amazon S3, the requests go to the host of the bucket's region. That is another host than the endpoint if you name " +
 			"the global endpoint, an older form of the name, or another region than the endpoint's.",
 	},

@@ -1,6 +1,8 @@
 package observe
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,8 @@ import (
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/records"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -67,4 +71,30 @@ func TestListedNodesThatDiscoverDifferentRolesRaiseNoAlarm(t *testing.T) {
 		assert.Equal(t, checks.HA, run.Scope.Scenario())
 		assert.Equal(t, []string{"unknown directory.serverid"}, entries)
 	})
+}
+
+func TestAListedNodeTriesTheBucketThatTheCommandLineNames(t *testing.T) {
+	configPath := filepath.Join(t.TempDir(), "config.yaml")
+	const bucket = "s3: [{endpoint: 'https://absent.example.com', bucket: mail, access_key: {env: A}, secret_key: {env: B}}]"
+	require.NoError(t, os.WriteFile(configPath, []byte(bucket), 0o600))
+
+	for name, want := range map[string]checks.Status{"": checks.Skip, "mail": checks.Unknown} {
+		bubble.Run(t, func(t *testing.T) {
+			p := demotest.Start(t, demo.Options{})
+			names := platform.NodeNames(p.Topology().Nodes)[:2]
+
+			env := newTestEnv(t)
+			env.NewHost = func(string, time.Duration) (checks.Host, error) { return p.Host(names[0]), nil }
+			opts := Options{NodeName: names[0], InventoryPaths: []string{strings.Join(names, ",")}, ConfigPaths: []string{configPath}}
+			opts.Bucket.Name = name
+			observer, err := NewObserver(t.Context(), env, opts, nil)
+			require.NoError(t, err)
+
+			run, err := mergedRunForNode(records.Merger{}, observer.Observe(t.Context(), observer.Selection))
+			require.NoError(t, err)
+			findings := xslices.Filter(runner.Judge(env.Suite, run).Findings, func(f checks.Finding) bool { return f.Check.ID == "s3.endpoint" })
+			require.Len(t, findings, 1)
+			assert.Equal(t, want, findings[0].Status, findings[0].Message)
+		})
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/network"
+	"carbonio-check/checks/s3"
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
@@ -90,6 +91,9 @@ func BuildScope(
 	}
 	opts.typedLogin.applyTo(&scope)
 	chooseBucketStyle(ctx, scope, host)
+	if opts.Bucket.Name != "" {
+		soleserver.NamedSetting.Set(&scope.Inputs, s3.BucketsSetting.Name())
+	}
 	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
 

@@ -5,8 +5,13 @@ import (
 	"carbonio-check/internal/model/mark"
 )
 
-// NodesListen is set on the nodes of fleet --listen. It widens the probes of a node whose roles are unknown.
-var NodesListen = checks.Input[bool]{Name: "nodes listen"}
+// These inputs widen the probes of a node whose roles are unknown.
+var (
+	// NodesListen is set on the nodes of fleet --listen.
+	NodesListen = checks.Input[bool]{Name: "nodes listen"}
+	// NamedSetting is the key of a setting whose value the command line names, as --bucket does.
+	NamedSetting = checks.Input[string]{Name: "named setting"}
+)
 
 // MayBe reports whether the node's roles are unknown, so that it may need everything that a single server does. That is
 // so before the installation, if the other nodes come from a list of names, or from /etc/hosts.
