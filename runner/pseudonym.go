@@ -16,9 +16,11 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// accountPattern matches a mail address, or the start of the DN of an LDAP account. Its first or second group is the user.
+// accountPattern matches a mail address, whose domain may have been cut off, or the start of the DN of an LDAP account. Its
+// first or second group is the user.
 var accountPattern = lazyregexp.New(
-	`([\pL\pN_][\pL\pN_.%+'-]*)@[\pL\pN_-]+(?:\.[\pL\pN_-]+)+(?::\d+)?|\buid=([^,"\s]+),(?:ou|dc|o|cn)=\w+`)
+	`([\pL\pN_][\pL\pN_.%+'-]*)@(?:[\pL\pN_-]+(?:\.[\pL\pN_-]+)+(?::\d+)?|[\pL\pN_-]*\.?…)` +
+		`|\buid=([^,"\s]+),(?:ou|dc|o|cn)=\w+`)
 
 // impersonalPattern matches those matches of accountPattern that name no person, and that a judge or a fix may need.
 var impersonalPattern = lazyregexp.New(strings.Join([]string{

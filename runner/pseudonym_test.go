@@ -22,6 +22,7 @@ func TestPseudonymsInText(t *testing.T) {
 		"<ann@mail.example.com>: unknown":      "<" + ann + "@mail.example.com>: unknown",
 		"uid=ann,ou=people,dc=example,dc=com":  "uid=" + ann + ",ou=people,dc=example,dc=com",
 		"uid=bob,cn=users,cn=accounts,dc=corp": "uid=" + bob + ",cn=users,cn=accounts,dc=corp",
+		"to ann@exam… and bob@…":               "to " + ann + "@exam… and " + bob + "@…",
 		"ann@münchen.example":                  ann + "@münchen.example",
 	} {
 		assert.Equal(t, want, testPseudonyms.InText(text))
