@@ -21,7 +21,7 @@ type trafficResult = checks.ProbeResult[postfixlog.Site, trafficData]
 
 // howToSee says how an administrator gets evidence for a service.
 var howToSee = map[userservice.Service]string{
-	userservice.IncomingMail: "send a message from another domain",
+	userservice.IncomingMail: "send mail from outside",
 	userservice.OutgoingMail: "send a message to another domain",
 }
 
