@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/observe"
@@ -34,7 +35,7 @@ func newFleetRequestCommand(suite checks.Suite) *cobra.Command {
 
 	cmd.Flags().StringArrayVarP(&inventoryPaths, "inventory", "i", nil, "Ansible inventory `PATH`")
 	addConfigFlag(cmd, &configPaths)
-	cmd.AddCommand(newNodeScopeCommand(suite), newNarrowRequestCommand(suite), newRedactReplyCommand())
+	cmd.AddCommand(newNodeScopeCommand(suite), newNarrowRequestCommand(suite), newRedactReplyCommand(suite))
 	return cmd
 }
 
@@ -96,20 +97,24 @@ func newNarrowRequestCommand(suite checks.Suite) *cobra.Command {
 	return cmd
 }
 
-// newRedactReplyCommand returns the hidden command that removes the secrets of the fleet request on standard input from
-// a node's observations. The playbook calls it on the control node.
-func newRedactReplyCommand() *cobra.Command {
-	return &cobra.Command{
+// newRedactReplyCommand returns the hidden command that removes the secrets of the configuration from a node's
+// observations. The playbook calls it on the control node when it runs without carbonio-check fleet, and keeps those files.
+func newRedactReplyCommand(suite checks.Suite) *cobra.Command {
+	var configPaths []string
+	cmd := &cobra.Command{
 		Use:    "redact FILE",
-		Short:  "Remove the secrets of the request from the observations of one node",
+		Short:  "Remove the secrets of the configuration from the observations of one node",
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
-		RunE: func(cmd *cobra.Command, paths []string) error {
-			request, err := fleetproto.ReadRequest(cmd.InOrStdin())
+		RunE: func(_ *cobra.Command, paths []string) error {
+			loaded, err := config.Load(suite, configPaths...)
 			if err != nil {
 				return err
 			}
-			return fleetrun.RedactReplyFile(request, paths[0])
+			return fleetrun.RedactReplyFile(loaded, paths[0])
 		},
 	}
+
+	addConfigFlag(cmd, &configPaths)
+	return cmd
 }

@@ -256,9 +256,10 @@ class ActionModule(ActionBase):
         return json.loads(self.run_on_control_node({**self.request, "node_scope": scope}, "narrow", *self.node_arguments()))
 
     def redact_output(self):
-        """Removes the secrets from the saved output. The node cannot do that for those that it did not get."""
-        if self.request.get("private") and "output" in self._task.args:
-            self.run_on_control_node(self.request, "redact", "--", self._task.args["output"])
+        """Removes the configuration's secrets from the saved output. The node cannot do that for those that it did not get."""
+        # The command fleet does that itself, and keeps no files.
+        if "output" in self._task.args and "carbonio_check_brief" not in self.task_vars:
+            self.run_on_control_node({}, "redact", *self.variable("carbonio_check_config_options"), "--", self._task.args["output"])
 
     def run_on_control_node(self, request, *arguments):
         """Runs a subcommand of "carbonio-check brief" with the request, and returns its output."""

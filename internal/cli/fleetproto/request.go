@@ -6,7 +6,7 @@
 //
 // If there are secrets, a node first gets the request without them, and replies with its scope. It then gets only the
 // secrets that its probes use in that scope ([Request.Narrow]). It cannot remove the others from its observations, so the
-// control node does that ([Request.RedactReply]).
+// control node does that with its configuration.
 package fleetproto
 
 import (

@@ -3,14 +3,12 @@ package fleetproto
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/site"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/secrets/redact"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -88,12 +86,4 @@ func (r *Request) Narrow(suite checks.Suite, selection runner.Selection, scope c
 		}
 	}
 	return narrowed, nil
-}
-
-// RedactReply removes all secrets of the request from a node's observations, and reports whether it changed any.
-// A log on the node may quote a secret that the node was not sent.
-func (r *Request) RedactReply(node *runner.Node) bool {
-	original := slices.Clone(node.Observations)
-	redact.Secrets(node.Observations, xslices.Map(r.Secrets, func(secret ResolvedSecret) string { return string(secret.Value) }))
-	return !reflect.DeepEqual(original, node.Observations)
 }

@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"os"
+	"reflect"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks/control"
 	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/runner"
@@ -66,12 +69,17 @@ func readNodeReply(reader *runner.Reader, request *fleetproto.Request, host, pat
 	return node, nil
 }
 
-// RedactReplyFile removes the request's secrets from the observations that a node has sent, in the file at path.
+// RedactReplyFile removes the configuration's secrets from the observations that a node has sent, in the file at path.
 // It leaves a damaged file as it is, because a new file would hide the damage from the reader that judges it.
-func RedactReplyFile(request *fleetproto.Request, path string) error {
+func RedactReplyFile(loaded config.Config, path string) error {
 	nodes, err := records.ReadFile(&runner.Reader{}, path)
-	isIntact := err == nil && len(nodes) == 1 && nodes[0].Fault == ""
-	if !isIntact || !request.RedactReply(&nodes[0]) {
+	if isIntact := err == nil && len(nodes) == 1 && nodes[0].Fault == ""; !isIntact {
+		return nil
+	}
+
+	original := slices.Clone(nodes[0].Observations)
+	records.MaskSecrets(nodes, loaded)
+	if reflect.DeepEqual(original, nodes[0].Observations) {
 		return nil
 	}
 

@@ -136,7 +136,7 @@ func Observe(
 		nodes[0].Run.Interrupted = true
 	}
 
-	records.MaskSecrets(nodes, loaded) // The request has only those of the checks.
+	records.MaskSecrets(nodes, loaded)
 	record, err := merger.Merge(nodes)
 	if err != nil {
 		return runner.MergedRun{}, err

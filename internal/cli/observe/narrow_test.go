@@ -24,6 +24,8 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/secrets/redact"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -356,7 +358,10 @@ func judgeNode(t *testing.T, env app.Env, opts Options, names []string) []string
 	t.Helper()
 	node := observeNode(t, env, opts, names)
 	assert.False(t, missesSecret(t, node), "%s on %s lacks a secret", names, node.Name())
-	assert.False(t, opts.FleetRequest.RedactReply(&node), "the control node alters %s of %s", names, node.Name())
+
+	masked := slices.Clone(node.Observations)
+	redact.Secrets(masked, xslices.Map(opts.FleetRequest.Secrets, func(secret fleetproto.ResolvedSecret) string { return string(secret.Value) }))
+	assert.Equal(t, node.Observations, masked, "the control node alters %s of %s", names, node.Name())
 
 	merged, err := runner.Merge([]runner.Node{node})
 	require.NoError(t, err)
