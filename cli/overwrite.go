@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -23,31 +24,34 @@ var inputFlagNames = []string{"config", "inventory", "password-file", "ca-file",
 // rejectOutputOverInput returns a usage error if an output of cmd is one of its inputs, also under another name.
 // inputArgs are those of its arguments that name files. Call it once --config holds the files that apply.
 func rejectOutputOverInput(cmd *cobra.Command, suite checks.Suite, inputArgs ...string) error {
-	replaced := xslices.Filter(listOutputs(cmd), func(path string) bool {
-		info, err := os.Stat(path)
-		return err == nil && info.Mode().IsRegular()
-	})
-	if len(replaced) == 0 {
-		return nil
-	}
+	// The configuration and the inventory are read only if a file is at stake.
+	inputs := sync.OnceValue(func() []os.FileInfo { return statInputs(slices.Concat(inputArgs, listInputs(cmd, suite))) })
 
-	for _, input := range slices.Concat(inputArgs, listInputs(cmd, suite)) {
-		if input == "-" {
-			input = os.Stdin.Name()
+	for _, output := range listOutputs(cmd) {
+		replaced, err := os.Stat(output)
+		if err != nil || !replaced.Mode().IsRegular() {
+			continue
 		}
-		for _, output := range replaced {
-			if isSameFile(input, output) {
-				return app.UsageError{Err: fmt.Errorf("%s is an input of this run, so choose another file for the output", output)}
-			}
+
+		if slices.ContainsFunc(inputs(), func(input os.FileInfo) bool { return os.SameFile(input, replaced) }) {
+			return app.UsageError{Err: fmt.Errorf("%s is an input of this run, so choose another file for the output", output)}
 		}
 	}
 	return nil
 }
 
-func isSameFile(path, otherPath string) bool {
-	info, err := os.Stat(path)
-	other, otherErr := os.Stat(otherPath)
-	return err == nil && otherErr == nil && os.SameFile(info, other)
+// statInputs returns the files that exist at the paths. The path "-" is standard input.
+func statInputs(paths []string) []os.FileInfo {
+	var files []os.FileInfo
+	for _, path := range paths {
+		if path == "-" {
+			path = os.Stdin.Name()
+		}
+		if file, err := os.Stat(path); err == nil {
+			files = append(files, file)
+		}
+	}
+	return files
 }
 
 // listOutputs returns the files of --output and --bundle.
