@@ -117,8 +117,12 @@ func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 // waitsToBeNamed reports whether the check would try a setting for some components, such as a bucket, on a listed node
 // before the installation. The setting's secrets must not go to a node on a guess, not even to the only one of the list.
 func (v probingNode) waitsToBeNamed(check *checks.Check, scope checks.Scope) bool {
-	return scope.Topology.HostList != nil && v.Phase == checks.Preinstall &&
-		len(check.Components) > 0 && check.Wants != nil && check.Wants.Given(scope)
+	return scope.Topology.HostList != nil && v.Phase == checks.Preinstall && triesSettingOfRole(check) && check.Wants.Given(scope)
+}
+
+// triesSettingOfRole reports whether the check tries a setting that only some components need.
+func triesSettingOfRole(check *checks.Check) bool {
+	return check.Wants != nil && len(check.Components) > 0
 }
 
 // scenarioSkipReason returns why the check does not apply to the platform's scenario, or "" if it applies.

@@ -23,8 +23,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		exclusions[vantage.Node] = c.exclusionOf(module, check, vantage)
 
 		// Unless the check is named, a listed node that has tried a setting may never get the role that needs it.
-		hasTriedSetting := check.Wants != nil && len(check.Components) > 0 && !c.run.Asked.IsNamed(check.ID) &&
-			soleserver.IsOneOfListed(c.run.Scope, vantage.Node)
+		hasTriedSetting := triesSettingOfRole(check) && !c.run.Asked.IsNamed(check.ID) && soleserver.IsOneOfListed(c.run.Scope, vantage.Node)
 		mayNeed[vantage.Node] = hasTriedSetting || vantage.mayNeed(check, c.run.Scope)
 	}
 	skipsEachTarget := isSkippedByTarget(check, c.run.Scope)
