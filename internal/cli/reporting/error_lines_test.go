@@ -84,3 +84,19 @@ func TestMailReportHidesErrorLines(t *testing.T) {
 	t.Setenv(hideErrorLinesVariable, strings.TrimSpace(string(value)))
 	assert.NotContains(t, publishFailedUnit(t, Options{}), loggedError)
 }
+
+func TestErrorLinesStayOnTheScreenButNotInTheBundle(t *testing.T) {
+	bundlePath := filepath.Join(t.TempDir(), "bundle.tar.gz")
+	assert.Equal(t, 2, strings.Count(publishFailedUnit(t, Options{BundlePath: bundlePath}), loggedError))
+
+	file, err := os.Open(bundlePath)
+	require.NoError(t, err)
+	defer file.Close()
+	decompressed, err := gzip.NewReader(file)
+	require.NoError(t, err)
+	bundle, err := io.ReadAll(decompressed)
+	require.NoError(t, err)
+
+	assert.Contains(t, string(bundle), "the unit has failed")
+	assert.NotContains(t, string(bundle), loggedError)
+}
