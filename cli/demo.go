@@ -78,7 +78,7 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
 		return app.UsageError{Err: err}
 	}
-	if opts.report.ChangesOnly && opts.report.StateDir == "" {
+	if opts.report.ShowsChanges() && opts.report.StateDir == "" {
 		return app.UsageError{Err: errNoStateForSimulation}
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)

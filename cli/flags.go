@@ -126,7 +126,7 @@ func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Opti
 	flags.BoolVar(&opts.Brief, "brief", false, "Show only the end of the report, with one line for every problem and warning")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
 		"Exit with a nonzero status for results of the given `LEVEL`: "+
-			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; requires --changes)`)
+			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; implies --changes)`)
 	setFlagChoices(cmd, "fail-on", reporting.FailOnLevels...)
 	flags.StringVar(&opts.BundlePath, "bundle", "",
 		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support. It has pseudonyms for account names")
@@ -165,7 +165,7 @@ func (v *remindValue) Set(typed string) error {
 // addNotifyFlag adds --notify to a command that calls reporting.PublishAndNotify.
 func addNotifyFlag(cmd *cobra.Command, opts *reporting.Options) {
 	cmd.Flags().BoolVar(&opts.Notify, "notify", false,
-		"With --changes, also send the changes as the notify section of the configuration specifies. "+
+		"Send the changes to the recipients in the notify section of the configuration. Implies --changes. "+
 			"A new failure is first checked again, by default after a minute")
 	help.GroupFlags(cmd.Flags(), scheduledFlagGroup)
 }

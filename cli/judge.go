@@ -109,7 +109,7 @@ func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []str
 		if err != nil {
 			return err
 		}
-		if record.Run.Simulated && opts.report.ChangesOnly && !opts.hasOwnState {
+		if record.Run.Simulated && opts.report.ShowsChanges() && !opts.hasOwnState {
 			return app.UsageError{Err: errNoStateForSimulation}
 		}
 		return publisher.Publish(result, record.Nodes())

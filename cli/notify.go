@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/report/terminal"
 )
 
@@ -64,7 +65,7 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 
 	var status error
 	for _, channel := range channels {
-		if err := channel.Send(ctx, settings.Style.TestMessage()); err != nil {
+		if err := channel.Send(ctx, notify.TestMessage()); err != nil {
 			env.Warn(err.Error())
 			status = app.ExitCannotRun
 			continue

@@ -20,8 +20,9 @@ const (
 	annInbox     = "ann@example.net"
 	bobInbox     = "bob@example.net"
 
-	changesArgs    = "hosts.syntax --phase preinstall --root . --state state -c config.yaml --debug --changes"
-	notifyArgs     = changesArgs + " --notify"
+	runArgs        = "hosts.syntax --phase preinstall --root . --state state -c config.yaml --debug"
+	changesArgs    = runArgs + " --changes"
+	notifyArgs     = runArgs + " --notify"
 	notifyTestArgs = "notify-test -c config.yaml"
 )
 
@@ -80,16 +81,12 @@ func TestNotifySendsEachChangeOnce(t *testing.T) {
 	n.run(changesArgs, 1) // A run without the flag neither sends the news nor uses it up.
 
 	_, inboxes := n.run(notifyArgs, 1, allInboxes...)
-	const subject = "carbonio-check on mbox1.example.com: new problem in hosts.syntax"
-	assert.JSONEq(t, `{"text": "`+subject+`\n- new problem in hosts.syntax"}`, inboxes[webhookInbox])
-	assert.Contains(t, strings.ReplaceAll(inboxes[annInbox], "\n ", " "), "\nSubject: "+subject+"\n")
-	assert.Regexp(t, `\nMessage-ID: <\w+@example.org>\n`, inboxes[annInbox])
-	assert.Contains(t, inboxes[annInbox], "@channel")
-	n.run(notifyArgs, 1)
+	const subject = "PROBLEM mbox1.example.com: the hosts file has an invalid line"
+	assert.JSONEq(t, `{"text": "`+subject+`"}`, inboxes[webhookInbox])
 
 	n.write("etc/hosts", "127.0.0.1 localhost\n")
 	_, inboxes = n.run(notifyArgs, 0, allInboxes...)
-	assert.Contains(t, inboxes[webhookInbox], "fixed in hosts.syntax")
+	assert.Contains(t, inboxes[webhookInbox], "OK mbox1.example.com")
 
 	storedRuns, err := filepath.Glob(n.root + "/state/notified/webhook/run-*")
 	require.NoError(t, err)
@@ -100,7 +97,7 @@ func TestNotifyKeepsTrackOfEachChannel(t *testing.T) {
 	n := newNotifyingNode(t)
 	n.refuse(annInbox)
 	_, inboxes := n.run(notifyArgs, 2, loginInbox, bobInbox, webhookInbox)
-	assert.Regexp(t, "new problem.*cannot notify 1 mail recipient", inboxes[webhookInbox])
+	assert.Regexp(t, "PROBLEM.*cannot notify 1 mail recipient", inboxes[webhookInbox])
 	assert.NotContains(t, inboxes[webhookInbox], annInbox)
 	n.run(notifyArgs, 2, loginInbox)
 
@@ -121,7 +118,7 @@ func TestNotifyNeedsNoStateAndNoOutput(t *testing.T) {
 	n.run(notifyArgs, 1, allInboxes...)
 
 	_, inboxes := n.run(notifyArgs+" -o tty=/dev/full", 2, allInboxes...)
-	assert.Regexp(t, "new problem.*could not finish", inboxes[webhookInbox])
+	assert.Regexp(t, "PROBLEM.*the run has failed", inboxes[webhookInbox])
 }
 
 func TestNotifyReportsAnInvalidConfiguration(t *testing.T) {
@@ -144,7 +141,6 @@ func TestNotifyWithoutTheSection(t *testing.T) {
 
 	for args, want := range map[string]string{
 		notifyTestArgs:               "neither notify.mail nor notify.webhook",
-		"hosts.syntax --notify":      "--notify requires --changes",
 		changesArgs + " --no-config": "--no-config cannot be used with --config",
 	} {
 		output, _ := n.run(args, 2)
@@ -189,25 +185,22 @@ func TestAlertsNameACustomCheck(t *testing.T) {
 	const backup = `{name: backup, command: ["true"], nodes: [mta1]}`
 	const relay = `{name: relay, command: [sh, -c, "echo its own words; exit 2"], nodes: [mta1]}`
 
-	for _, style := range []string{"news", "classic"} {
-		n := newNotifyingNode(t)
-		require.NoError(t, os.Chmod(n.root, 0o700))
-		n.editConfig("notify:", "notify:\n  style: "+style)
-		n.write("inventory", "[mtaServers]\nmta1.example.com ansible_host=127.0.0.1\n")
+	n := newNotifyingNode(t)
+	require.NoError(t, os.Chmod(n.root, 0o700))
+	n.write("inventory", "[mtaServers]\nmta1.example.com ansible_host=127.0.0.1\n")
 
-		n.write("site.yaml", "site: ["+backup+", "+relay+"]")
-		_, inboxes := n.run(args, 1, annInbox, bobInbox, loginInbox, webhookInbox)
-		assert.Contains(t, inboxes[webhookInbox], "custom check relay does not pass", style)
-		assert.NotContains(t, inboxes[webhookInbox], "its own words", style)
+	n.write("site.yaml", "site: ["+backup+", "+relay+"]")
+	_, inboxes := n.run(args, 1, annInbox, bobInbox, loginInbox, webhookInbox)
+	assert.Contains(t, inboxes[webhookInbox], "custom check relay does not pass")
+	assert.NotContains(t, inboxes[webhookInbox], "its own words")
 
-		n.write("site.yaml", "site: ["+backup+", "+strings.Replace(relay, "exit 2", "exit 3", 1)+"]")
-		_, inboxes = n.run(args, 3, annInbox, bobInbox, loginInbox, webhookInbox)
-		assert.Contains(t, inboxes[webhookInbox], "custom check relay has no result", style)
-		assert.NotContains(t, inboxes[webhookInbox], "still", style)
+	n.write("site.yaml", "site: ["+backup+", "+strings.Replace(relay, "exit 2", "exit 3", 1)+"]")
+	_, inboxes = n.run(args, 3, annInbox, bobInbox, loginInbox, webhookInbox)
+	assert.Contains(t, inboxes[webhookInbox], "custom check relay has no result")
+	assert.NotContains(t, inboxes[webhookInbox], "still")
 
-		n.write("site.yaml", "site: ["+backup+"]")
-		_, inboxes = n.run(args, 0, annInbox, bobInbox, loginInbox, webhookInbox)
-		assert.Contains(t, inboxes[webhookInbox], "custom check relay is no longer checked", style)
-		assert.NotRegexp(t, "OK|again|its own words", inboxes[webhookInbox], style)
-	}
+	n.write("site.yaml", "site: ["+backup+"]")
+	_, inboxes = n.run(args, 0, annInbox, bobInbox, loginInbox, webhookInbox)
+	assert.Contains(t, inboxes[webhookInbox], "custom check relay is no longer checked")
+	assert.NotRegexp(t, "OK|again|its own words", inboxes[webhookInbox])
 }

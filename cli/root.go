@@ -147,7 +147,7 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 	opts.report.Invocation.Servers = strings.Join(opts.probes.Servers, ",")
 	opts.report.Kind = opts.probes.Kind
-	opts.probes.IsScheduled = opts.report.ChangesOnly
+	opts.probes.IsScheduled = opts.report.ShowsChanges()
 
 	roundTrips := observe.NewRoundTrips(env, opts.probes, opts.report.StateDir, names)
 	opts.probes.RoundTrips, opts.retry.RoundTrips = roundTrips, roundTrips

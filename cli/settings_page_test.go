@@ -40,7 +40,7 @@ var generalSettingGroups = []settingGroup{
 	{
 		title:   "Alerts",
 		summary: "The recipients and the form of the messages",
-		keys:    []string{"notify.style", "notify.mail", "notify.webhook", "notify.heartbeat"},
+		keys:    []string{"notify.mail", "notify.webhook", "notify.heartbeat"},
 	},
 }
 

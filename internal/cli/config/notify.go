@@ -42,14 +42,6 @@ outages_url: {file: /etc/carbonio-check/heartbeat-outages-url}
 fleet_url: {file: /etc/carbonio-check/heartbeat-fleet-url}`,
 }
 
-var styleSetting = &checks.Setting[notify.Style]{
-	Key:     notifySection + ".style",
-	Default: notify.Classic,
-	Doc: "The form of the messages. With news, the subject has the state, the node and what has happened. With classic, " +
-		"it names the checks that have changed.",
-	Check: notify.Style.Validate,
-}
-
 var recheckSetting = &checks.Setting[platform.Duration]{
 	Key:     notifySection + ".recheck_after",
 	Default: platform.Duration(time.Minute),
@@ -62,7 +54,6 @@ var recheckSetting = &checks.Setting[platform.Duration]{
 // Notify holds the settings of the section "notify".
 type Notify struct {
 	Channels     []notify.Channel
-	Style        notify.Style
 	RecheckAfter time.Duration
 	Heartbeat    notify.Heartbeat
 	ReadSecret   notify.SecretReader
@@ -95,7 +86,6 @@ func LoadNotify(suite checks.Suite, paths []string) (Notify, error) {
 
 	return Notify{
 		Channels:     channels,
-		Style:        styleSetting.Value(scope),
 		RecheckAfter: recheckAfter,
 		Heartbeat:    heartbeatSetting.Value(scope),
 		ReadSecret:   loaded.ReadSecret,

@@ -32,7 +32,6 @@ func TestInvalidNotifyAndSkip(t *testing.T) {
 		`notify: {heartbeat: "https://a.example.net/hunter2"}`:                    "expected the keys url",
 		`notify: {heartbeat: {https://a.example.net/hunter2}}`:                    "expected the keys url",
 		`notify: {heartbeat: {outages_url: "https://a.example.net/hunter2"}}`:     "url: expected {file: PATH}",
-		`notify: {style: short}`:                                                  "expected news or classic",
 		`notify: {recheck_after: 1h}`:                                             "out of range",
 		`skip: [{check: dns.dmarc}]`:                                              "needs a check and a reason",
 		`skip: [dns.dmarc]`:                                                       "expected the keys check, reason",
@@ -73,5 +72,5 @@ func TestNotifyOfAnotherUserCannotReadRootsSecret(t *testing.T) {
 
 	settings, err := LoadNotify(assembleSuite(t), []string{path})
 	require.NoError(t, err)
-	assert.ErrorContains(t, settings.Channels[0].Send(t.Context(), notify.News.TestMessage()), "nobody")
+	assert.ErrorContains(t, settings.Channels[0].Send(t.Context(), notify.TestMessage()), "nobody")
 }

@@ -11,6 +11,7 @@ import (
 // configuration still loads, and the rest of the program knows only today's keys.
 var retiredKeys = []string{
 	"mailbox.server", // The round trip finds the IMAP servers itself.
+	"notify.style",   // Alerts have one style.
 }
 
 // dropRetiredKeys removes the retired keys from the value of a dotted key, if that is a mapping.

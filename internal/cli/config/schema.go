@@ -11,7 +11,7 @@ import (
 
 // localSettings are the settings that concern only the machine on which the command was started.
 var localSettings = []checks.AnySetting{
-	useByDefaultSetting, styleSetting, mailSetting, webhookSetting, heartbeatSetting, recheckSetting,
+	useByDefaultSetting, mailSetting, webhookSetting, heartbeatSetting, recheckSetting,
 }
 
 // AllSettings returns the settings of the modules, and those of the program itself.

@@ -29,7 +29,7 @@ func TestMailDeliveryIsBounded(t *testing.T) {
 		}()
 
 		mail := Mail{Server: "smtp://" + listener.Addr().String(), From: "a@example.net", To: []string{"b@example.net"}}
-		assert.ErrorContains(t, mail.Channels(nil)[0].Send(ctx, News.TestMessage()), want)
+		assert.ErrorContains(t, mail.Channels(nil)[0].Send(ctx, TestMessage()), want)
 	}
 }
 
@@ -46,5 +46,5 @@ func TestTimeoutNamesTheOtherScheme(t *testing.T) {
 	defer cancel()
 
 	mail := Mail{Server: "smtp://127.0.0.1:465", From: "a@example.net", To: []string{"b@example.net"}}
-	assert.ErrorContains(t, mail.Channels(nil)[0].Send(expired, News.TestMessage()), "try smtps://127.0.0.1:465")
+	assert.ErrorContains(t, mail.Channels(nil)[0].Send(expired, TestMessage()), "try smtps://127.0.0.1:465")
 }

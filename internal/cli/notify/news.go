@@ -1,6 +1,6 @@
 package notify
 
-// This file builds the messages of the style "news". Each item becomes a line such as
+// This file builds the messages about the checks. Each item becomes a line such as
 // "DOWN mail.example.com: Postfix is stopped", and the most urgent line is the subject.
 
 import (
@@ -53,7 +53,8 @@ type newsWriter struct {
 	items []news.Item
 }
 
-func composeNews(update Update) (Message, bool) {
+// Compose returns the message about an update. It returns false if there is no news.
+func Compose(update Update) (Message, bool) {
 	w := newsWriter{Update: update, items: report.ListNews(update.Report, update.Changes)}
 	if len(w.items) == 0 {
 		return Message{}, false
@@ -281,6 +282,10 @@ func (w newsWriter) describeNodes(names []string) string {
 		return describeNodes(names)
 	}
 	return shortenNodes(names)
+}
+
+func isRemoteRun(result report.Report) bool {
+	return slices.ContainsFunc(result.Run.Vantages, func(vantage checks.Vantage) bool { return vantage.IsRemote })
 }
 
 // shortenNodes returns the names without their domain, or their number if they are many.

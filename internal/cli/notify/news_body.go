@@ -1,6 +1,6 @@
 package notify
 
-// This file writes what follows the subject in the style "news".
+// This file writes what follows the subject.
 
 import (
 	"slices"

@@ -110,15 +110,7 @@ func (n notifier) composeDelivery(update *channelUpdate, result report.Report) *
 		note = "Note: " + warning
 	}
 
-	message, hasNews := n.config.Style.Compose(notify.Update{
-		Suite:     n.env.Suite,
-		Report:    result,
-		Changes:   update.changes,
-		Open:      update.current.OpenIncidents(),
-		Since:     update.previous.Told,
-		Note:      note,
-		IsVerbose: n.opts.Verbose,
-	})
+	message, hasNews := notify.Compose(notify.Update{Report: result, Changes: update.changes, Open: update.current.OpenIncidents(), Note: note})
 	if !hasNews {
 		return nil
 	}

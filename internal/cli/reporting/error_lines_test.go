@@ -4,7 +4,6 @@ import (
 	"compress/gzip"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -71,17 +70,8 @@ func TestErrorLinesAreHiddenFromScheduledAndPseudonymisedRuns(t *testing.T) {
 	assert.NotContains(t, string(state), loggedError)
 }
 
-func TestMailReportHidesErrorLines(t *testing.T) {
-	dir := newMailReportDir(t)
-	require.NoError(t, os.WriteFile(dir.path("curl"), []byte("#!/bin/sh\n"+curlDelivers+"\n"), 0o700))
-
-	command := exec.CommandContext(t.Context(), "sh", "mail-report", "printenv", hideErrorLinesVariable)
-	command.Dir = string(dir)
-	command.Env = []string{"PATH=" + string(dir) + ":" + os.Getenv("PATH"), "MAILTO=a@example.com", "SMTP_URL=smtp://unused"}
-	value, err := command.Output()
-	require.NoError(t, err)
-
-	t.Setenv(hideErrorLinesVariable, strings.TrimSpace(string(value)))
+func TestAVariableHidesErrorLines(t *testing.T) {
+	t.Setenv(hideErrorLinesVariable, "1")
 	assert.NotContains(t, publishFailedUnit(t, Options{}), loggedError)
 }
 

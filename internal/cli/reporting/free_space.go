@@ -12,7 +12,7 @@ import (
 // addEarlierFreeSpace hands the free space of earlier days to storage.space, in a run with --changes that would
 // report a forecast.
 func addEarlierFreeSpace(record *runner.MergedRun, opts Options) {
-	if !opts.ChangesOnly || opts.isOutagesRun() || !record.Asked.Has(checks.StorageSpaceID) {
+	if !opts.ShowsChanges() || opts.isOutagesRun() || !record.Asked.Has(checks.StorageSpaceID) {
 		return
 	}
 

@@ -66,7 +66,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 	}
 
 	_, configErr := config.Load(n.env.Suite, n.job.ConfigPaths...)
-	message := n.config.Style.FailureMessage(failure, configErr != nil)
+	message := notify.FailureMessage(failure, configErr != nil)
 	notices := n.readNotices()
 
 	var deliveries []*notify.Delivery
@@ -121,7 +121,7 @@ func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.De
 			return slices.ContainsFunc(notices, func(sent notice) bool { return sent.Receiver == channel.ID && sent.DeadChannel == dead.Channel.ID })
 		}
 		if !hasFailed[channel.ID] && !xslices.All(failed, knowsOf) {
-			deliveries = append(deliveries, &notify.Delivery{Channel: channel, Message: n.config.Style.DeadChannelsMessage(failed)})
+			deliveries = append(deliveries, &notify.Delivery{Channel: channel, Message: notify.DeadChannelsMessage(failed)})
 		}
 	}
 

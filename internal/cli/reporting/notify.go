@@ -132,7 +132,7 @@ func awaitLock[T any](ctx context.Context, giveUp time.Time, open func() (*T, er
 
 func (n notifier) rules() news.Rules {
 	rules := n.opts.rules()
-	rules.ByIncident = n.config.Style == notify.News
+	rules.ByIncident = true
 	return rules
 }
 

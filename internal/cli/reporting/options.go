@@ -57,13 +57,13 @@ type Options struct {
 	// Brief shows only the ending on the terminal, with one line for every problem and warning.
 	Brief bool
 
-	// ChangesOnly limits the terminal report to the changes since the previous run (--changes).
+	// ChangesOnly is --changes, which other flags imply; see [Options.ShowsChanges].
 	ChangesOnly bool
 	// Notify sends the changes to the channels in the configuration.
 	Notify bool
 	// StateDir is the directory that holds the results of earlier runs.
 	StateDir string
-	// RemindAfter is the time after which ChangesOnly reports an unchanged problem again.
+	// RemindAfter is the time after which --changes reports an unchanged problem again.
 	RemindAfter time.Duration
 	// RemindOfOutageAfter takes its place for an outage.
 	RemindOfOutageAfter time.Duration
@@ -79,6 +79,9 @@ type Options struct {
 
 // Daily is how often an outage or a failed run is reported, unless the user says otherwise.
 const Daily = 24 * time.Hour
+
+// ShowsChanges reports whether the run is compared with the previous one, and the terminal shows only the changes.
+func (o Options) ShowsChanges() bool { return o.ChangesOnly || o.Notify || o.FailOn == FailOnNew }
 
 // isOutagesRun reports whether this is the five-minute run, which reports only what users suffer from.
 func (o Options) isOutagesRun() bool { return o.Kind == runkind.Outages }
@@ -103,19 +106,15 @@ func (o Options) Validate() error {
 	switch {
 	case o.FailOn != "" && !slices.Contains(FailOnLevels, o.FailOn):
 		return fmt.Errorf("--fail-on %q: expected one of %s", o.FailOn, strings.Join(FailOnLevels, ", "))
-	case o.FailOn == FailOnNew && !o.ChangesOnly:
-		return errors.New("--fail-on new requires --changes")
-	case o.Notify && !o.ChangesOnly:
-		return errors.New("--notify requires --changes")
-	case o.Pseudonymise && o.ChangesOnly:
-		return errors.New("--pseudonymise cannot be used with --changes, because pseudonyms differ in each run")
+	case o.Pseudonymise && o.ShowsChanges():
+		return errors.New("--pseudonymise cannot be used with --changes, --notify or --fail-on new, because pseudonyms differ in each run")
 	case o.RemindAfter < 0:
 		return ErrNegativeRepeat
 	}
 	return nil
 }
 
-// hideErrorLinesVariable is set by packaging/mail-report, which mails the output of any command.
+// hideErrorLinesVariable is for those who pass on the output of any run, such as by mail.
 const hideErrorLinesVariable = "CARBONIO_CHECK_HIDE_ERROR_LINES"
 
 // reportOptions returns the options of the report. With --changes no output has the error lines of programs, because
@@ -129,9 +128,9 @@ func (o Options) reportOptions() report.Options {
 		FailOnWarn:        o.FailOn == FailOnWarn,
 		ListsEveryPass:    o.EveryPass,
 		ApplicableOnly:    o.ApplicableOnly,
-		ShowsOnlyProblems: o.ChangesOnly,
+		ShowsOnlyProblems: o.ShowsChanges(),
 		WritesPlaybook:    o.HasFormat("playbook"),
-		HideErrorLines:    o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
+		HideErrorLines:    o.Pseudonymise || o.ShowsChanges() || os.Getenv(hideErrorLinesVariable) != "",
 	}
 }
 

@@ -36,7 +36,7 @@ func NewPublisher(env app.Env, opts Options) (*Publisher, error) {
 	if err := publisher.openOutputs(); err != nil {
 		return nil, err
 	}
-	if !opts.ChangesOnly {
+	if !opts.ShowsChanges() {
 		return publisher, nil
 	}
 
@@ -54,7 +54,7 @@ func NewPublisher(env app.Env, opts Options) (*Publisher, error) {
 
 func (p *Publisher) openOutputs() error {
 	formats := output.ReportFormats()
-	if p.opts.ChangesOnly {
+	if p.opts.ShowsChanges() {
 		p.useChangeRenderers(formats)
 	}
 

@@ -44,16 +44,6 @@ func TestAnOutageIsToldWithItsFix(t *testing.T) {
 	})
 }
 
-func TestTheEndOfAnOutageTakesTheClassicSubject(t *testing.T) {
-	simulate(t, strings.Replace(fullConfig, "news", "classic", 1), func(t *testing.T, s *site) {
-		s.daily(postfixStopped)
-
-		result := s.daily(healthy.withDiskAt(92))
-		assert.Equal(t, []string{"carbonio-check on mail.example.com: fixed in services.units\n" +
-			"- new warning in storage.space\n- fixed in services.units\n- Postfix runs again"}, result.posts)
-	})
-}
-
 func TestTheRepairOfAFailureComesBeforeANewWarning(t *testing.T) {
 	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		s.daily(filesStopped)
@@ -129,7 +119,7 @@ func TestTheFiveMinuteTimerLeavesOtherNewsToTheDailyRun(t *testing.T) {
 }
 
 func TestARunOfSomeChecksSaysNothingAboutTheOthers(t *testing.T) {
-	simulate(t, classicConfig, func(t *testing.T, s *site) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		assert.Len(t, s.daily(healthy.withDiskAt(92)).mails, 1)
 
 		result := s.daily(scene{recording: "healthy", only: []string{"services", "mail"}})
@@ -223,37 +213,31 @@ func stoppedAfter(t *testing.T, delay time.Duration, cause error) context.Contex
 
 func TestARunThatIsStoppedBetweenItsLooksSendsNothing(t *testing.T) {
 	for name, test := range map[string]struct {
-		config string
-		timer  notify.Timer
-		cause  error
+		timer notify.Timer
+		cause error
 	}{
-		"outages":                      {mailOnlyConfig, notify.OutagesTimer, app.ErrTerminated},
-		"outages in the classic style": {classicConfig, notify.OutagesTimer, app.ErrTerminated},
-		"the style news":               {mailOnlyConfig, notify.NodeTimer, app.ErrTerminated},
-		"Ctrl-C":                       {classicConfig, notify.NodeTimer, context.Canceled},
+		"outages": {notify.OutagesTimer, app.ErrTerminated},
+		"Ctrl-C":  {notify.NodeTimer, context.Canceled},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simulate(t, test.config, func(t *testing.T, s *site) {
+			simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 				result := s.run(stoppedAfter(t, 30*time.Second, test.cause), test.timer, []scene{postfixStopped})
 				assert.Equal(t, app.ExitInterrupted, result.err)
 				assert.Empty(t, result.inbox)
-
-				s.configure(mailOnlyConfig)
 				assert.Equal(t, []string{postfixDown}, s.outages(postfixStopped).subjects())
 			})
 		})
 	}
 }
 
-func TestAClassicRunUnderTimeoutDeliversItsFirstLook(t *testing.T) {
+func TestARunUnderTimeoutDeliversItsFirstLook(t *testing.T) {
 	const limit = 20 * time.Second
 
 	for _, timer := range []notify.Timer{notify.NodeTimer, notify.FleetTimer} {
-		simulate(t, classicConfig, func(t *testing.T, s *site) {
+		simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 			result := s.run(stoppedAfter(t, limit, app.ErrTerminated), timer, []scene{postfixStopped})
 			assert.Equal(t, app.ExitStatus(1), result.err)
-			require.Len(t, result.mails, 1)
-			assert.Contains(t, result.mails[0].subject, "new problem in services.units")
+			assert.Equal(t, []string{postfixDown}, result.subjects())
 			assert.Len(t, result.heartbeats, 1)
 			assert.Empty(t, s.daily(postfixStopped).mails)
 
@@ -267,7 +251,7 @@ func TestAClassicRunUnderTimeoutDeliversItsFirstLook(t *testing.T) {
 }
 
 func TestThereIsNoPauseWithoutARecipient(t *testing.T) {
-	for _, config := range []string{skipSection, skipSection + newsSection + heartbeatSection} {
+	for _, config := range []string{skipSection, skipSection + "notify:\n" + heartbeatSection} {
 		simulate(t, config, func(t *testing.T, s *site) {
 			result := s.daily(postfixStopped, healthy)
 			assert.Zero(t, result.took)
@@ -333,11 +317,11 @@ func TestTheHeartbeatFollowsNoRedirect(t *testing.T) {
 }
 
 func TestOneTimerCannotBeatForAnother(t *testing.T) {
-	simulate(t, newsSection+"  heartbeat: {url: {file: daily}}\n", func(t *testing.T, s *site) {
+	simulate(t, "notify:\n  heartbeat: {url: {file: daily}}\n", func(t *testing.T, s *site) {
 		assert.Empty(t, s.outages(healthy).heartbeats)
 		assert.Equal(t, []string{"GET /daily"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 
-		s.configure(newsSection + "  heartbeat: {url: {file: daily}, fleet_url: {file: outages}}\n")
+		s.configure("notify:\n  heartbeat: {url: {file: daily}, fleet_url: {file: outages}}\n")
 		assert.Equal(t, []string{"GET /outages"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 	})
 }

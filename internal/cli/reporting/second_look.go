@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -68,10 +67,10 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 }
 
 // deliversDespiteStop reports whether the run was stopped, and must still deliver a look that has finished. A cron line
-// that was written before there was a pause may run under a timeout(1) that is shorter, and would never send anything. Such
-// a line has neither the style news nor "outages".
+// under a timeout(1) that is shorter than the pause would otherwise never send anything. "outages" is stopped on purpose,
+// such as by a backup, and runs again soon.
 func (n notifier) deliversDespiteStop(ctx context.Context) bool {
-	return errors.Is(context.Cause(ctx), app.ErrTerminated) && n.config.Style == notify.Classic && !n.opts.isOutagesRun()
+	return errors.Is(context.Cause(ctx), app.ErrTerminated) && !n.opts.isOutagesRun()
 }
 
 // look observes and judges, and compares the report with what each channel knows.

@@ -15,7 +15,7 @@ func addEarlierSilentPorts(record *runner.MergedRun, opts Options) {
 		return observation.Unseen != nil && observation.Unseen.Code == checks.CodeOverloaded
 	}
 	isBusy := func(node runner.Node) bool { return slices.ContainsFunc(node.Observations, isSpoiled) }
-	if !opts.ChangesOnly || !slices.ContainsFunc(record.Nodes(), isBusy) {
+	if !opts.ShowsChanges() || !slices.ContainsFunc(record.Nodes(), isBusy) {
 		return
 	}
 

@@ -238,11 +238,9 @@ const (
 	mailSection      = "  mail: {server: 'smtp://MAIL', from: alerts@example.net, to: [ann@example.net]}\n"
 	webhookSection   = "  webhook: {url: {file: webhook}}\n"
 	heartbeatSection = "  heartbeat: {url: {file: daily}, outages_url: {file: outages}}\n"
-	newsSection      = "notify:\n  style: news\n"
 	skipSection      = "skip: [{check: system.cpu, reason: test}, {check: clock, reason: test}, {check: network.outbound, reason: test}]\n"
 
-	mailOnlyConfig = skipSection + newsSection + mailSection + heartbeatSection
-	classicConfig  = skipSection + "notify:\n" + mailSection + heartbeatSection
+	mailOnlyConfig = skipSection + "notify:\n" + mailSection + heartbeatSection
 	fullConfig     = mailOnlyConfig + webhookSection
 )
 
@@ -265,7 +263,6 @@ func simulate(t *testing.T, config string, test func(*testing.T, *site)) {
 	s := &site{servers: startServers(t), dir: t.TempDir(), env: app.Env{Suite: suite}}
 	s.opts = Options{
 		Outputs:             []string{"tty"},
-		ChangesOnly:         true,
 		Notify:              true,
 		StateDir:            filepath.Join(s.dir, "state"),
 		RemindAfter:         7 * day,
