@@ -24,7 +24,7 @@ could not be compared.`,
 		Example: "  carbonio-check diff before.json after.json",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, paths []string) error {
-			gotWorse, err := compare.Files(newCommandEnv(cmd, suite), paths[0], paths[1], opts)
+			gotWorse, err := compare.Files(newEnvForSavedData(cmd, suite, opts.ConfigPaths), paths[0], paths[1], opts)
 			if err == nil && gotWorse {
 				return app.ExitFailed
 			}

@@ -30,7 +30,15 @@ with the default of each threshold, and the setting that changes it in the confi
 			if len(names) == 0 {
 				return errors.New("specify a check to explain, such as hosts.syntax; carbonio-check list shows all checks")
 			}
-			env := newConfiguredEnv(cmd, suite, &configPaths)
+			if !slices.ContainsFunc(names, custom.IsID) {
+				// A mistake in the configuration must not get in the way.
+				return explainChecks(newCommandEnv(cmd, suite), nil, names, isVerbose)
+			}
+
+			env, err := newConfiguredEnv(cmd, suite, &configPaths)
+			if err != nil {
+				return err
+			}
 			return explainChecks(env, configPaths, names, isVerbose)
 		},
 	}
@@ -61,8 +69,7 @@ func explainChecks(env app.Env, configPaths, names []string, isVerbose bool) err
 	return nil
 }
 
-// findCustomChecks returns the custom checks with the given IDs. Without an ID it reads no configuration, so that a mistake
-// in that file cannot get in the way.
+// findCustomChecks returns the custom checks with the given IDs.
 func findCustomChecks(suite checks.Suite, configPaths, ids []string) ([]site.Entry, error) {
 	if len(ids) == 0 {
 		return nil, nil

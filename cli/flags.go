@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
@@ -64,7 +61,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 		"With upgrade or --phase upgrade, check for an upgrade to `RELEASE`. Default with upgrade: "+platform.Newest.String())
 	addReleaseFlag(cmd, &opts.Release)
 	addSystemConfigFlag(cmd, &opts.ConfigPaths)
-	noConfig := flags.Bool("no-config", false, "Read no configuration file, not even the default one")
+	addNoConfigFlag(cmd)
 	opts.FlagSettings = checks.Settings{}
 	addStatementFlags(flags, suite, opts.FlagSettings)
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
@@ -74,13 +71,15 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	help.GroupFlags(flags, selectionFlagGroup)
 
 	readSettingFlags := addSettingFlags(flags, suite)
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if *noConfig && flags.Changed("config") {
-			return errors.New("--no-config cannot be used with --config")
-		}
+	validateConfigFlags := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		opts.NamesConfig = flags.Changed("config")
 		maps.Copy(opts.FlagSettings, readSettingFlags())
-		return cmp.Or(rejectSplitHostList(cmd, suite, opts.InventoryPaths), rejectSplitServers(cmd, suite, opts.Servers))
+		return cmp.Or(
+			validateConfigFlags(cmd, args),
+			rejectSplitHostList(cmd, suite, opts.InventoryPaths),
+			rejectSplitServers(cmd, suite, opts.Servers),
+		)
 	}
 	help.GroupFlags(flags, optionalCheckFlagGroup)
 
@@ -204,23 +203,6 @@ func addReleaseFlag(cmd *cobra.Command, release *string) {
 	cmd.Flags().StringVar(release, "release", "",
 		"Check against the requirements of Carbonio `RELEASE`. Default: the installed release, or "+
 			platform.Newest.String()+" if Carbonio is not installed")
-}
-
-// addConfigFlag adds --config. The environment supplies its default, which the first --config replaces.
-func addConfigFlag(cmd *cobra.Command, paths *[]string) {
-	cmd.Flags().StringArrayVarP(paths, "config", "c", nil,
-		"Read thresholds, buckets, logins and waivers from the YAML file `FILE`. Can be repeated. Default: the file in $"+
-			config.DefaultFileVariable)
-
-	if path := os.Getenv(config.DefaultFileVariable); path != "" {
-		*paths = []string{path}
-	}
-}
-
-// addSystemConfigFlag is addConfigFlag for a command that calls newConfiguredEnv.
-func addSystemConfigFlag(cmd *cobra.Command, paths *[]string) {
-	addConfigFlag(cmd, paths)
-	cmd.Flags().Lookup("config").Usage += ", or else " + config.SystemFile + " if it sets use_by_default"
 }
 
 func addTimeoutFlag(cmd *cobra.Command, timeout *time.Duration, defaultTimeout time.Duration) {

@@ -46,11 +46,11 @@ are still checked.`,
 			}
 			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
 			reportOpts.Invocation = describeInvocation(cmd)
-			env := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
+			env, configErr := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
-			return checkFleet(cmd.Context(), env, opts, reportOpts, names)
+			return checkFleet(cmd.Context(), env, opts, reportOpts, names, configErr)
 		},
 	}
 
@@ -77,8 +77,9 @@ are still checked.`,
 }
 
 // checkFleet runs the named modules and checks on all nodes, judges the observations together, and writes the report.
+// configErr is that of [newConfiguredEnv].
 func checkFleet(
-	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string,
+	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string, configErr error,
 ) error {
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
 		return app.UsageError{Err: err}
@@ -107,7 +108,9 @@ func checkFleet(
 	}
 
 	return reporting.PublishAndNotify(ctx, env, reportOpts, reporting.Job{
+		Names:       names,
 		ConfigPaths: opts.Probes.ConfigPaths,
+		ConfigErr:   configErr,
 		Deadline:    cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline),
 		Look:        look,
 		RoundTrips:  opts.Probes.RoundTrips,

@@ -31,6 +31,10 @@ For details on the bucket, the access keys and the requirements, run
 			if err := rejectSplitHostList(cmd, suite, opts.InventoryPaths); err != nil {
 				return err
 			}
+			env, err := newConfiguredEnv(cmd, suite, &opts.Bucket.ConfigPaths)
+			if err != nil {
+				return err
+			}
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
@@ -38,7 +42,6 @@ For details on the bucket, the access keys and the requirements, run
 				return fmt.Errorf("unexpected argument %s; options for ansible-playbook must follow --", args[0])
 			}
 
-			var err error
 			if opts.InventoryPaths, err = observe.NameListedHosts(opts.InventoryPaths); err != nil {
 				return err
 			}
@@ -46,7 +49,7 @@ For details on the bucket, the access keys and the requirements, run
 			opts.AnsibleArgs = args
 			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
 			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
-			return bench.RunOnFleet(cmd.Context(), newCommandEnv(cmd, suite), opts)
+			return bench.RunOnFleet(cmd.Context(), env, opts)
 		},
 	}
 

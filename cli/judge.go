@@ -57,7 +57,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 			opts.report.Invocation.IsUnderSudo = isUnderSudo()
 			opts.read.Pseudonymise = opts.report.Pseudonymise
 			opts.hasOwnState = cmd.Flags().Changed("state")
-			return judgeFiles(cmd.Context(), newCommandEnv(cmd, suite), opts, paths)
+			return judgeFiles(cmd.Context(), newEnvForSavedData(cmd, suite, opts.read.ConfigPaths), opts, paths)
 		},
 	}
 

@@ -30,7 +30,10 @@ not apply to this node, the line ends with the reason.`,
 				return err
 			}
 
-			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			env, err := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			if err != nil {
+				return err
+			}
 			list, err := observe.ListChecks(cmd.Context(), env, opts, selection)
 			if err != nil {
 				return err

@@ -21,28 +21,28 @@ func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
 		Use:   "notify-test",
 		Short: "Send a test alert",
 		Long: `Send a test message to each mail recipient and to the webhook in the notify section of
-the configuration, and request each heartbeat. Like the systemd timer, this command reads
+the configuration, and request each heartbeat. Like a run, this command reads
 ` + config.SystemFile + `, unless you specify another file. It runs no checks.
 
 The exit status is 0 if every message was accepted, and 2 otherwise.`,
 		Example: "  carbonio-check notify-test",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return sendTestNotifications(cmd.Context(), newCommandEnv(cmd, suite), configPaths)
+			env, err := newConfiguredEnv(cmd, suite, &configPaths)
+			if err != nil {
+				return err
+			}
+			return sendTestNotifications(cmd.Context(), env, configPaths)
 		},
 	}
 
-	addConfigFlag(cmd, &configPaths)
-	cmd.Flags().Lookup("config").Usage += ", or else " + config.SystemFile
+	addSystemConfigFlag(cmd, &configPaths)
 	return cmd
 }
 
 func sendTestNotifications(ctx context.Context, env app.Env, configPaths []string) error {
 	if len(configPaths) == 0 {
-		if err := config.VerifyOnlyRootCanChange(systemConfigPath); err != nil {
-			return fmt.Errorf("cannot use the system's configuration: %w", err)
-		}
-		configPaths = []string{systemConfigPath}
+		return fmt.Errorf("%s is missing or has use_by_default: false, so name the configuration with -c", systemConfigPath)
 	}
 
 	// A mistake in any section would stop the scheduled run, so it fails the test too.

@@ -36,7 +36,10 @@ docs/reference/security.md.`,
 			}
 
 			opts, names = observe.ExpandOutages(opts, names)
-			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			env, err := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			if err != nil {
+				return err
+			}
 			env.Warn(env.ConfigNotes...)
 			return writeObservations(cmd.Context(), env, opts, isFleetNode, names)
 		},

@@ -72,11 +72,11 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
 			opts.probes, names = observe.ExpandOutages(opts.probes, names)
 			opts.report.Invocation = describeInvocation(cmd)
-			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
+			env, configErr := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
-			return checkThisNode(cmd.Context(), env, opts, names)
+			return checkThisNode(cmd.Context(), env, opts, names, configErr)
 		},
 	}
 
@@ -140,7 +140,8 @@ func (o rootOptions) allowsLazyGuards(selection runner.Selection) bool {
 }
 
 // checkThisNode runs the named modules and checks on this machine, judges the observations, and writes the report.
-func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string) error {
+// configErr is that of [newConfiguredEnv].
+func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string, configErr error) error {
 	if err := opts.validate(); err != nil {
 		return app.UsageError{Err: err}
 	}
@@ -156,8 +157,14 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 		opts.probes.Deadline = timeLimit
 		return observeAndJudge(ctx, env, opts, names)
 	}
-	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Look: look, RoundTrips: roundTrips}
-	return reporting.PublishAndNotify(ctx, env, opts.report, job)
+	return reporting.PublishAndNotify(ctx, env, opts.report, reporting.Job{
+		Names:       names,
+		ConfigPaths: opts.probes.ConfigPaths,
+		ConfigErr:   configErr,
+		Deadline:    opts.probes.Deadline,
+		Look:        look,
+		RoundTrips:  roundTrips,
+	})
 }
 
 func observeAndJudge(ctx context.Context, env app.Env, opts rootOptions, names []string) (reporting.Outcome, error) {

@@ -1,13 +1,10 @@
 package cli
 
 import (
-	"os"
-
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/s3bench"
@@ -50,14 +47,22 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 		Example: s3benchExamples,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
+			opts.Quick = !cmd.Flags().Changed("duration") && !cmd.Flags().Changed("bytes")
+			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
+			if opts.FleetNode.Enabled {
+				// The configuration comes from the control node.
+				return bench.Run(cmd.Context(), newCommandEnv(cmd, suite), opts)
+			}
+
+			env, err := newConfiguredEnv(cmd, suite, &opts.Bucket.ConfigPaths)
+			if err != nil {
+				return err
+			}
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
-
-			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
-			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
-			opts.Quick = !cmd.Flags().Changed("duration") && !cmd.Flags().Changed("bytes")
-			return bench.Run(cmd.Context(), newCommandEnv(cmd, suite), opts)
+			return bench.Run(cmd.Context(), env, opts)
 		},
 	}
 
@@ -79,11 +84,8 @@ func addBucketFlags(cmd *cobra.Command, opts *bench.BucketOptions) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 
-	flags.StringVarP(&opts.ConfigPath, "config", "c", "",
-		"Read the buckets and requirements from the YAML file `FILE`. Default: the file in $"+config.DefaultFileVariable)
-	opts.ConfigPath = os.Getenv(config.DefaultFileVariable)
-	opts.SystemConfigPath = systemConfigPath
-
+	addSystemConfigFlag(cmd, &opts.ConfigPaths)
+	addNoConfigFlag(cmd)
 	defineBucketFlags(flags, &opts.Flags, "Use the bucket `NAME`. This flag is required if the configuration lists more than one bucket")
 }
 

@@ -13,7 +13,7 @@ import (
 
 // bucketFlagNames are the names of the flags that addBucketFlags adds.
 var bucketFlagNames = []string{
-	"config", "bucket", "endpoint", "region", "path-style", "ca-file", "access-key-file", "secret-key-file",
+	"config", "no-config", "bucket", "endpoint", "region", "path-style", "ca-file", "access-key-file", "secret-key-file",
 }
 
 // shellSafePattern matches a word that a shell reads unchanged without quotes.
@@ -38,8 +38,13 @@ could not be listed or removed.`,
   carbonio-check s3bench clean -c config.yaml --yes`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			env, err := newConfiguredEnv(cmd, suite, &opts.Bucket.ConfigPaths)
+			if err != nil {
+				return err
+			}
+
 			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
-			return bench.Clean(cmd.Context(), newCommandEnv(cmd, suite), opts)
+			return bench.Clean(cmd.Context(), env, opts)
 		},
 	}
 
@@ -57,7 +62,9 @@ func s3benchCleanCommandLine(cmd *cobra.Command) string {
 	args := []string{"carbonio-check s3bench clean"}
 	for _, name := range bucketFlagNames {
 		if flag := cmd.Flags().Lookup(name); flag.Changed {
-			args = append(args, "--"+name+"="+quoteForShell(flag.Value.String()))
+			for _, value := range listValues(flag) {
+				args = append(args, "--"+name+"="+quoteForShell(value))
+			}
 		}
 	}
 	return strings.Join(args, " ")

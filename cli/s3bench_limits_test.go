@@ -1,16 +1,17 @@
 package cli
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/fixtures/fakes3"
+	"carbonio-check/fixtures/need"
 )
 
-func TestBenchmarkMentionsIgnoredLimits(t *testing.T) {
+func TestBenchmarkAtAnEndpointTakesOnlyTheSystemsLimits(t *testing.T) {
+	need.Root(t)
 	server, err := fakes3.Start(fakes3.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
@@ -24,15 +25,8 @@ func TestBenchmarkMentionsIgnoredLimits(t *testing.T) {
 		}, flags...)...)
 	}
 
-	useSystemConfig(t, "use_by_default: true\npolicy: {s3_throughput_mb: 500}\n")
-	result := measure()
-	assert.Contains(t, result, "to use them, add -c "+systemConfigPath)
-	assert.Contains(t, result, "at least 100 MB/s")
-
-	result = measure("-c", systemConfigPath)
-	assert.NotContains(t, result, "were not used")
-	assert.Contains(t, result, "at least 500 MB/s")
-
-	useSystemConfig(t, "use_by_default: true\nscenario: ha\n")
-	assert.NotContains(t, measure(), filepath.Base(systemConfigPath))
+	useSystemConfig(t, `policy: {s3_throughput_mb: 500}
+s3: [{endpoint: "http://s3.invalid", bucket: `+fakes3.DefaultBucket+`, access_key: {file: missing}, secret_key: {file: missing}}]`)
+	assert.Contains(t, measure(), "at least 500 MB/s")
+	assert.Contains(t, measure("--no-config"), "at least 100 MB/s")
 }

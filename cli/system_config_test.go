@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,17 +62,64 @@ func saveObservations(t *testing.T, args ...string) string {
 }
 
 func TestReportMentionsUnusedSystemConfig(t *testing.T) {
-	useSystemConfig(t, "scenario: ha\n")
+	need.Root(t)
+	useSystemConfig(t, "timezone: Europe/Rome\n")
+	saved := saveObservations(t, "hosts.syntax")
 
-	assert.Contains(t, runBeforeInstallation(t, "hosts.syntax"), "use_by_default")
-	assert.NotContains(t, runBeforeInstallation(t, "hosts.syntax", "-c", systemConfigPath), "note:")
+	for _, args := range [][]string{{"judge", saved}, {"hosts.syntax", "--root", newBrokenRoot(t)}} {
+		assert.Regexp(t, `note: \S+config.yaml\s+is\s+not\s+used`, runBeforeInstallation(t, args...), args)
+		assert.NotContains(t, runBeforeInstallation(t, append(args, "-c", systemConfigPath)...), "note:", args)
+	}
 	assert.NotContains(t, runBeforeInstallation(t, "hosts.syntax", "--no-config"), "note:")
-	assert.NotContains(t, runBeforeInstallation(t, "judge", saveObservations(t, "hosts.syntax")), "note:")
+
+	useSystemConfig(t, "# as the packages install it\n")
+	assert.NotContains(t, runBeforeInstallation(t, "judge", saved), "note:")
+}
+
+func TestAnUnusableSystemConfigStopsOnlyTheCommandsThatReadIt(t *testing.T) {
+	need.Root(t)
+	useSystemConfig(t, "")
+	saved := saveObservations(t, "hosts.syntax")
+
+	for name, spoil := range map[string]func() error{
+		"invalid": func() error { return os.WriteFile(systemConfigPath, []byte("polcy: 1"), 0o600) },
+		"unsafe":  func() error { return os.Chmod(systemConfigPath, 0o664) },
+	} {
+		useSystemConfig(t, "")
+		require.NoError(t, spoil())
+
+		for args, readsIt := range map[string]bool{
+			"hosts.syntax":                 true,
+			"fleet -i a.example,b.example": true,
+			"observe hosts":                true,
+			"list":                         true,
+			"waivers":                      true,
+			"notify-test":                  true,
+			"explain site.relay":           true,
+			"s3bench":                      true,
+			"s3bench clean":                true,
+			"fleet s3bench -i a.example,":  true,
+			"hosts.syntax --no-config":     false,
+			"s3bench --no-config":          false,
+			"explain hosts.syntax":         false,
+			"help hosts.syntax":            false,
+			"judge " + saved:               false,
+			"diff " + saved + " " + saved:  false,
+		} {
+			root := newTestCommand(t)
+			root.SetArgs(strings.Fields(args))
+			root.SetOut(io.Discard)
+			root.SetErr(io.Discard)
+
+			err := root.ExecuteContext(t.Context())
+			assert.Equal(t, readsIt, err != nil && strings.Contains(err.Error(), systemConfigPath), "%s, %s: %v", name, args, err)
+		}
+	}
 }
 
 func TestWhereTheSystemConfigApplies(t *testing.T) {
 	need.Root(t)
-	useSystemConfig(t, "use_by_default: true\n"+skipHostsSyntax)
+	useSystemConfig(t, skipHostsSyntax)
 	const emptyConfig = repositoryRoot + "/packaging/config.yaml"
 
 	assert.Contains(t, runBeforeInstallation(t, "hosts", "-o", "json"), systemConfigPath)

@@ -29,7 +29,6 @@ See docs/reference/test-account.md.`,
 		},
 	}
 
-	addConfigFlag(cmd, &configPaths)
-	cmd.Flags().Lookup("config").Usage += ", or else " + config.SystemFile
+	addSystemConfigFlag(cmd, &configPaths)
 	return cmd
 }

@@ -35,8 +35,10 @@ or refers to an unknown check.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			env := newConfiguredEnv(cmd, suite, &configPaths)
-			env.Warn(env.ConfigNotes...)
+			env, err := newConfiguredEnv(cmd, suite, &configPaths)
+			if err != nil {
+				return err
+			}
 			return listWaivers(env, configPaths)
 		},
 	}

@@ -25,9 +25,8 @@ type configEdit struct {
 	// IsComplete is set if the round trip and "outages" use all accounts already.
 	IsComplete bool
 
-	Setting          string
-	AddsUseByDefault bool
-	UsesCRLF         bool
+	Setting  string
+	UsesCRLF bool
 	// Checksum is that of the content to which the setting may be appended. It is empty if a person must add it.
 	Checksum string
 	// Obstacle is the reason that the script gives if it does not append the setting.
@@ -58,13 +57,7 @@ func planConfigEdit(suite checks.Suite, paths []string, systemFile string, accou
 		UsesCRLF:   strings.Contains(file.Raw, "\r\n"),
 	}
 
-	isUsedByDefault, isSet := config.ReadUseByDefault(suite, file)
-	isSystemFile := len(files) == 1 && file.Path == systemFile
-	if isSystemFile && !isSet && !edit.IsComplete {
-		edit.AddsUseByDefault = true
-		edit.Setting = "use_by_default: true\n" + edit.Setting
-	}
-	if !isSystemFile || !isUsedByDefault && !edit.AddsUseByDefault {
+	if isSystemFile := len(files) == 1 && file.Path == systemFile; !isSystemFile || !loaded.IsUsedByDefault() {
 		for _, file := range files {
 			edit.Flags = shell.Commandf("%s -c %s", edit.Flags, file.Path)
 		}

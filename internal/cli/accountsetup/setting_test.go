@@ -33,7 +33,6 @@ func TestSettingIsAppended(t *testing.T) {
 
 			after := n.read("etc/config.yaml")
 			assert.True(t, strings.HasPrefix(after, content))
-			assert.Equal(t, 1, strings.Count(after, "use_by_default: true"))
 			assert.Equal(t, name == "CRLF", strings.Count(after, "\r\n") == strings.Count(after, "\n"))
 			assert.Len(t, testaccount.RoundTripLogins(n.scope(n.config)), 1)
 		})
@@ -78,7 +77,6 @@ func TestLastCommandReadsTheSetting(t *testing.T) {
 	named := filepath.Join(n.state, "my settings/new.yaml")
 	assert.Contains(t, n.run(n.print(named)), "  carbonio-check access -c '"+named+"'\n")
 	assert.True(t, n.setting(named).RoundTrip)
-	assert.NotContains(t, readFile(t, named), "use_by_default")
 	assert.NoFileExists(t, n.config)
 
 	n.write("etc/config.yaml", "use_by_default: false\n")

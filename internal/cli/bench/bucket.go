@@ -17,22 +17,20 @@ import (
 
 // BucketOptions are the flags that select the bucket.
 type BucketOptions struct {
-	ConfigPath string
-	// SystemConfigPath is the configuration that other commands may read by default.
-	SystemConfigPath string
-	Flags            bucketflags.Flags
+	ConfigPaths []string
+	Flags       bucketflags.Flags
 	// CleanCommand is the command line that removes leftover objects from this bucket. Messages suggest it.
 	CleanCommand string
 }
 
 // selectBucket returns the bucket that the options name, and the configuration.
 func selectBucket(suite checks.Suite, opts BucketOptions) (platform.Bucket, config.Config, error) {
-	loaded, err := config.Load(suite, opts.ConfigPath)
+	loaded, err := config.Load(suite, opts.ConfigPaths...)
 	if err != nil {
 		return platform.Bucket{}, loaded, err
 	}
 
-	bucket, err := opts.Flags.Select(loaded, opts.ConfigPath)
+	bucket, err := opts.Flags.Select(loaded, opts.ConfigPaths...)
 	return bucket, loaded, err
 }
 

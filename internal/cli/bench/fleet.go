@@ -60,7 +60,6 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 	if err != nil {
 		return err
 	}
-	env.Warn(noteIgnoredLimits(env.Suite, opts.Bucket)...)
 
 	request, err := newBenchmarkRequest(env, opts.InventoryPaths, bucket, loaded)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"carbonio-check/checks"
@@ -82,11 +81,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	if err != nil {
 		return err
 	}
-	var limitNotes []string
-	if request == nil {
-		limitNotes = noteIgnoredLimits(env.Suite, opts.Bucket)
-	}
-	env.Warn(slices.Concat(loaded.Notes, limitNotes)...)
+	env.Warn(loaded.Notes...)
 
 	access, err := newBucketAccess(ctx, bucket, loaded, request)
 	if err != nil {
@@ -121,7 +116,6 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	if note := s3host.ExplainStyle(access.bucket); note != "" {
 		result.Notes = append(result.Notes, note)
 	}
-	result.Notes = append(result.Notes, limitNotes...)
 	result.ApplyLimits(limits)
 	if err := destinations.Write(result); err != nil {
 		return err

@@ -30,6 +30,8 @@ type comparedFile struct {
 	report report.Report
 	// benchmark is the JSON of a benchmark result. It is nil for a report.
 	benchmark []byte
+	// wasJudged is set if the file has observations, whose report depends on the configuration.
+	wasJudged bool
 }
 
 // Files writes the differences between two reports, observation files, bundles or benchmarks to standard output,
@@ -42,6 +44,10 @@ func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotW
 	newer, err := loadComparedFile(env, newPath, opts)
 	if err != nil {
 		return false, err
+	}
+
+	if older.wasJudged || newer.wasJudged {
+		env.Warn(env.ConfigNotes...)
 	}
 
 	switch {
@@ -94,7 +100,7 @@ func judgeObservations(env app.Env, file string, opts records.ReadOptions) (comp
 	if err != nil {
 		return comparedFile{}, err
 	}
-	return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{})}, nil
+	return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{}), wasJudged: true}, nil
 }
 
 // detectSchema returns the schema field of the first JSON value in content.

@@ -50,6 +50,9 @@ func (c Config) Scope() checks.Scope {
 	return checks.Scope{Settings: c.Settings, Notes: c.Notes}
 }
 
+// localScope is [Config.Scope] for the localSettings.
+func (c Config) localScope() checks.Scope { return checks.Scope{Settings: c.local} }
+
 // ApplyTo replaces the settings and notes of scope with those of the configuration, and names its secrets for masking.
 func (c Config) ApplyTo(scope *checks.Scope) {
 	scope.Settings = c.Settings

@@ -13,49 +13,52 @@ import (
 
 const nobodyUID = 65534
 
-func TestSystemFileWithoutTheKeyDoesNotApply(t *testing.T) {
-	const advice = `add "use_by_default: true"`
-
-	for path, wantNote := range map[string]string{
-		filepath.Join(t.TempDir(), "missing"):                           "^$",
-		"../../../packaging/config.yaml":                                "^$",
-		writeConfig(t, "use_by_default: false\nscenario: ha"):           "^$",
-		writeConfig(t, "use_by_default: false\nscenario: ["):            "^$",
-		writeConfig(t, "\ufeff---\r\n# note: none\r\nscenario: ha\r\n"): advice,
-		writeConfig(t, "#use_by_default: true\nscenario: ["):            advice,
+func TestWhetherTheSystemFileApplies(t *testing.T) {
+	need.Root(t)
+	for path, want := range map[string]bool{
+		filepath.Join(t.TempDir(), "missing"):                 false,
+		writeConfig(t, "use_by_default: false\nscenario: ha"): false,
+		writeConfig(t, ""):                                              true,
+		writeConfig(t, "{use_by_default: TRUE}"):                        true,
+		writeConfig(t, "#use_by_default: false\nscenario: ha"):          true,
+		writeConfig(t, "\ufeff---\r\n# note: none\r\nscenario: ha\r\n"): true,
 	} {
-		applies, note := AppliesByDefault(assembleSuite(t), path)
-		assert.False(t, applies, path)
-		assert.Regexp(t, wantNote, note)
+		_, applies, err := LoadSystemFile(assembleSuite(t), path)
+		require.NoError(t, err)
+		assert.Equal(t, want, applies, path)
 	}
 }
 
-// An invalid file applies too, so that the run reports its mistake.
-func TestSystemFileWithTheKeyApplies(t *testing.T) {
+func TestAnInvalidSystemFileIsAnError(t *testing.T) {
 	need.Root(t)
+	deadLink := filepath.Join(t.TempDir(), "config.yaml")
+	require.NoError(t, os.Symlink("missing", deadLink))
+
+	paths := []string{deadLink, t.TempDir()}
 	for _, content := range []string{
-		"{use_by_default: TRUE}", "polcy: 1\nuse_by_default: true", "use_by_default: true\nscenario: [", "use_by_default: 7",
-		encodeUTF16("use_by_default: true\n"), "use_by_default: true\n---\npolcy: 1",
+		"polcy: 1", "scenario: [", "use_by_default: 7", "use_by_default: false\nscenario: [", "---\n---\npolcy: 1", encodeUTF16("scenario: ha\n"),
 	} {
-		applies, note := AppliesByDefault(assembleSuite(t), writeConfig(t, content))
-		assert.True(t, applies, content)
-		assert.Empty(t, note)
+		paths = append(paths, writeConfig(t, content))
+	}
+
+	for _, path := range paths {
+		_, _, err := LoadSystemFile(assembleSuite(t), path)
+		assert.ErrorContains(t, err, path)
 	}
 }
 
-func TestSystemFileThatOthersCanChangeDoesNotApply(t *testing.T) {
+func TestSystemFileThatOthersCanChangeIsAnError(t *testing.T) {
 	need.Root(t)
-	for wantNote, expose := range map[string]func(string) error{
+	for want, expose := range map[string]func(string) error{
 		"does not belong to root": func(name string) error { return os.Chown(name, nobodyUID, 0) },
 		"chmod go-w":              func(name string) error { return os.Chmod(name, 0o775) },
 	} {
 		for _, fileOrDir := range []func(string) string{filepath.Clean, filepath.Dir} {
-			path := writeConfig(t, "use_by_default: true")
+			path := writeConfig(t, "use_by_default: false")
 			require.NoError(t, expose(fileOrDir(path)))
 
-			applies, note := AppliesByDefault(assembleSuite(t), path)
-			assert.False(t, applies)
-			assert.Contains(t, note, wantNote)
+			_, _, err := LoadSystemFile(assembleSuite(t), path)
+			assert.ErrorContains(t, err, want)
 		}
 	}
 }

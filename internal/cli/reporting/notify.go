@@ -27,7 +27,11 @@ const (
 
 // A Job is what a command does to get its report.
 type Job struct {
+	// Names are the subjects and checks on the command line.
+	Names       []string
 	ConfigPaths []string
+	// ConfigErr is set if the configuration is already known to be unusable.
+	ConfigErr error
 	// Deadline limits all looks together. Zero means no limit.
 	Deadline time.Duration
 	Look     LookFunc
@@ -49,6 +53,10 @@ type notifier struct {
 // It then sends each configured channel its news, and the error if there was one. If all has been delivered, it requests
 // the heartbeat. A failed delivery overrides the exit status of the verdict.
 func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) error {
+	if job.ConfigErr != nil {
+		return job.ConfigErr
+	}
+
 	n := notifier{env: env, opts: opts, job: job}
 	if job.Deadline > 0 {
 		n.deadline = time.Now().Add(job.Deadline)

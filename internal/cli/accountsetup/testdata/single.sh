@@ -50,8 +50,7 @@ set_up() {
 set_up carbonio-check@example.com mail.example.com
 
 config=/etc/carbonio-check/config.yaml
-setting='use_by_default: true
-mailbox:
+setting='mailbox:
   user: carbonio-check@example.com
   password: {file: /etc/carbonio-check/carbonio-check@example.com.password}
   round_trip: true
@@ -70,7 +69,6 @@ elif [[ $(content | sha256sum) == e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b93
     fail "$config was not changed, because it cannot be written. Fix the cause, and run this script again."
   }
   echo "Added the setting mailbox to $config."
-  echo "With use_by_default, all settings in that file now also apply to runs without -c."
 else
   printf '\n%s\n' "$config was not changed, because it is newer than this script." \
     'To finish, put these lines into it, in place of any setting mailbox:' "$setting"
