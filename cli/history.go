@@ -30,8 +30,8 @@ as free disk space and replication lag.
 
 Use --max-age to monitor whether the scheduled runs still take place. The command then
 prints nothing if the last run is recent enough. It exits with status 1 if the last run
-is too old, is dated in the future, or is missing. A run of any timer counts. The fleet
-timer keeps its runs in /var/lib/carbonio-check-fleet.`,
+is too old, is dated in the future, or is missing. Only runs of all checks count, unless
+there are none. The fleet timer keeps its runs in /var/lib/carbonio-check-fleet.`,
 		Example: `  carbonio-check history
   carbonio-check history --state /var/lib/carbonio-check-fleet
   carbonio-check history --max-age 26h || echo 'carbonio-check no longer runs'`,
@@ -53,7 +53,8 @@ timer keeps its runs in /var/lib/carbonio-check-fleet.`,
 
 // showHistory writes the runs that are stored in stateDir, and the trends of their measurements.
 func showHistory(env app.Env, stateDir string, verbose bool) error {
-	runs, damagedFiles, err := history.ReadDays(stateDir, history.NewestRuns)
+	state := reporting.NewStateDir(stateDir)
+	runs, damagedFiles, err := state.ReadDays(history.NewestRuns)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 	}
 
 	// Mostly the five-minute runs find that a problem comes and goes, and they keep their problems apart.
-	if outages, found := reporting.ReadLastRun(reporting.OutagesStateDir(stateDir)); found {
+	if outages, found := state.Outages().ReadLastRun(); found {
 		newest := &runs[len(runs)-1]
 		newest.Problems = append(newest.Problems, outages.Problems...)
 	}
@@ -77,7 +78,7 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 // maxAge. It does the same if the last run is dated in the future. Such a run would look recent until that date, even
 // if the regular runs had stopped.
 func checkLastRunAge(env app.Env, stateDir string, maxAge time.Duration) error {
-	lastRun, damagedFiles, err := history.ReadLatestSummary(stateDir)
+	lastRun, damagedFiles, err := reporting.NewStateDir(stateDir).ReadLatestSummary()
 	env.Warn(damagedFiles...)
 	if err != nil {
 		return err
@@ -85,13 +86,18 @@ func checkLastRunAge(env app.Env, stateDir string, maxAge time.Duration) error {
 
 	age := time.Since(lastRun.Started)
 	date := lastRun.Started.UTC().Format("2006-01-02 15:04 UTC")
+	name := "the last run"
+	if lastRun.IsFull() {
+		name = "the last run of all checks"
+	}
+
 	switch {
 	case lastRun.Started.IsZero():
 		fmt.Fprintln(env.Stdout, "no run has been kept")
 	case age < -maxClockSetback:
-		fmt.Fprintf(env.Stdout, "the last run is dated %s, which is in the future\n", date)
+		fmt.Fprintf(env.Stdout, "%s is dated %s, which is in the future\n", name, date)
 	case age > maxAge:
-		fmt.Fprintf(env.Stdout, "the last run was on %s\n", date)
+		fmt.Fprintf(env.Stdout, "%s was on %s\n", name, date)
 	default:
 		return nil
 	}

@@ -61,7 +61,7 @@ func (n notifyingNode) run(args string, wantStatus int, wantInboxes ...string) (
 	n.t.Helper()
 	cmd := exec.CommandContext(n.t.Context(), "carbonio-check", strings.Fields(args)...)
 	cmd.Dir = n.root
-	cmd.Env = append(os.Environ(), "SSL_CERT_FILE=ca.pem")
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE=ca.pem", "CARBONIO_CHECK_SPARE_STATE="+os.DevNull)
 
 	printed, _ := cmd.CombinedOutput()
 	output = string(printed)
@@ -102,14 +102,16 @@ func TestNotifyKeepsTrackOfEachChannel(t *testing.T) {
 	n.run(notifyArgs, 2, loginInbox)
 
 	n.refuse(webhookInbox)
-	n.run(notifyArgs, 1, loginInbox, annInbox)
+	_, inboxes = n.run(notifyArgs, 1, loginInbox, annInbox, bobInbox)
+	assert.Contains(t, inboxes[bobInbox], "alerts reach all recipients again")
 	n.editConfig(bobInbox, "new@example.net")
 	n.run(notifyArgs, 1, loginInbox, "new@example.net")
 
 	n.write("etc/hosts", "127.0.0.1 localhost\n")
 	n.run(notifyArgs, 2, loginInbox, annInbox, "new@example.net")
 	n.refuse("")
-	n.run(notifyArgs, 0, webhookInbox)
+	n.run(notifyArgs, 0, webhookInbox, loginInbox, annInbox, "new@example.net")
+	n.run(notifyArgs, 0)
 }
 
 func TestNotifyNeedsNoStateAndNoOutput(t *testing.T) {
@@ -134,18 +136,16 @@ func TestNotifyReportsAnInvalidConfiguration(t *testing.T) {
 func TestNotifyWithoutTheSection(t *testing.T) {
 	n := newNotifyingNode(t)
 	n.write("config.yaml", "")
-	n.run(notifyArgs, 1)
-	n.write("config.yaml", "")
-	n.run(notifyArgs, 1)
-	assert.NoDirExists(t, n.root+"/state/notified")
 
 	for args, want := range map[string]string{
+		notifyArgs:                   "has no recipient",
 		notifyTestArgs:               "neither notify.mail nor notify.webhook",
 		changesArgs + " --no-config": "--no-config cannot be used with --config",
 	} {
 		output, _ := n.run(args, 2)
 		assert.Contains(t, output, want)
 	}
+	assert.NoDirExists(t, n.root+"/state/notified")
 }
 
 func TestNotifyProtectsItsSecrets(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -54,6 +55,7 @@ could not be listed or removed.`,
 	flags.BoolVar(&opts.AssumeYes, "yes", false, "Remove the objects without asking for confirmation")
 	flags.DurationVar(&opts.Deadline, "deadline", 10*time.Minute,
 		"Stop the cleanup after `DURATION`. Half of the time is reserved for removing the objects")
+	help.SetCommonFlags(cmd, "endpoint", "bucket", "config", "yes")
 	return cmd
 }
 

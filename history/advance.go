@@ -27,7 +27,9 @@ func (r Run) Advance(current report.Report, rules news.Rules) (Run, []report.Cha
 		Measured: collectMeasurements(current),
 
 		OnlyOutages: rules.Kind == runkind.Outages,
+		AllChecks:   len(current.Run.Asked) == 0 && rules.Kind != runkind.Outages,
 		Simulated:   current.Run.Simulated,
+		config:      rules.Config,
 	}
 
 	c := comparison{
@@ -97,6 +99,12 @@ func (c comparison) apply(update *problemUpdate) {
 	} else {
 		update.event = c.recordMiss(update)
 	}
+
+	if c.belongsToAnotherJob(update) {
+		update.problem, update.event = update.stored, eventOutOfSight
+	} else if update.current != nil {
+		update.problem.recordConfig(c.rules.Config, update.event)
+	}
 	update.tell = update.problem.follow(from, update.event)
 }
 
@@ -165,12 +173,12 @@ func (r Run) WithChangesUndelivered(previous Run) Run {
 }
 
 // OpenIncidents returns the leading problem of each incident that still needs a fix, also from checks that the run has
-// left out.
+// left out. Another configuration's problems are omitted, because its job may no longer exist to end them.
 func (r Run) OpenIncidents() []report.Known {
 	var open []report.Known
 	isListed := map[string]bool{}
 	for _, problem := range r.Problems {
-		isPresent := slices.Contains(present, problem.stateAt(r.Started))
+		isPresent := slices.Contains(present, problem.stateAt(r.Started)) && problem.isKnownTo(r.config)
 		if !isPresent || problem.News.IsEvent || problem.News.IsSecondary || problem.Entry != "" && isListed[problem.Entry] {
 			continue
 		}

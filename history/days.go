@@ -51,13 +51,13 @@ func (r Run) startOfDay() time.Time { return r.Started.UTC().Truncate(day) }
 
 // isMoreCompleteThan reports whether r has checked more than the other run. It uses only the summary.
 func (r Run) isMoreCompleteThan(other Run) bool {
-	return !other.isKnownComplete() && (r.isKnownComplete() || r.countResults() > other.countResults())
+	return !other.IsFull() && (r.IsFull() || r.countResults() > other.countResults())
 }
 
-// isKnownComplete reports whether the verdict shows that all checks were selected. No release stores the selection. A
-// run of all checks that is undetermined, or has a configured skip, can be told only by the number of its results.
-func (r Run) isKnownComplete() bool {
-	return r.Verdict == runner.VerdictReady || r.Verdict == runner.VerdictNotReady
+// IsFull reports whether all checks were selected. For releases up to 0.9.0 only the verdict shows that, so a run that is
+// undetermined, or has a configured skip, does not count.
+func (r Run) IsFull() bool {
+	return r.AllChecks || r.Verdict == runner.VerdictReady || r.Verdict == runner.VerdictNotReady
 }
 
 func (r Run) countResults() int {

@@ -17,6 +17,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/growth"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/runkind"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
@@ -229,4 +231,27 @@ func BenchmarkFullStore(b *testing.B) {
 			require.NoError(b, store.Save(runs[len(runs)-1]))
 		}
 	})
+}
+
+func TestTheLatestRunIsTheNewestFullOneIfThereIsOne(t *testing.T) {
+	start := time.Date(2027, 1, 4, 6, 0, 0, 0, time.UTC)
+	runAt := func(hour time.Duration, kind runkind.Kind, asked ...string) Run {
+		// A configured skip or an unknown result keeps the verdict from showing that all checks were selected.
+		current := report.Report{Run: report.RunInfo{Started: start.Add(hour * time.Hour), Asked: asked}, Verdict: runner.VerdictPassed}
+		run, _ := Run{}.Advance(current, news.Rules{Kind: kind})
+		return run
+	}
+	var usual runkind.Kind
+	others := []Run{runAt(2, usual, "hosts"), runAt(3, runkind.Outages)}
+
+	for wantHour, runs := range map[int][]Run{
+		6: append([]Run{newCompleteRun(start)}, others...),
+		7: append([]Run{newCompleteRun(start), runAt(1, usual)}, others...),
+		9: others,
+	} {
+		_, dir := fillStore(t, runs)
+		latest, _, err := ReadLatestSummary(dir)
+		require.NoError(t, err)
+		assert.Equal(t, wantHour, latest.Started.Hour())
+	}
 }

@@ -7,7 +7,8 @@
 // [Run.Advance] compares a new report with the last run. It returns the next Run to store, and the changes to
 // show, which include reminders and leave out the noise of flapping problems. Each problem has a state (state.go). The
 // run gives it an event (events.go), and one table decides the next state and what to tell (transitions.go). Then
-// incidents.go leaves out what the reader has heard through another problem of the same incident.
+// incidents.go leaves out what the reader has heard through another problem of the same incident, and jobs.go what
+// only another configuration can judge.
 //
 // [WriteTerminal] and [WriteHTML] show what the stored runs have found (timeline.go), and which of the [Trends] of the
 // measured values have really moved (movement.go).
@@ -47,6 +48,8 @@ type Run struct {
 	Vanished []string `json:"vanished,omitempty"`
 	// OnlyOutages is set for a run of "outages". Release 0.6.0 did not store it.
 	OnlyOutages bool `json:"only_outages,omitempty"`
+	// AllChecks is set for a full run; see [Run.IsFull].
+	AllChecks bool `json:"all_checks,omitempty"`
 	// Simulated is set for a run of the demo. It is never compared with a real one.
 	Simulated bool `json:"simulated,omitempty"`
 
@@ -58,6 +61,9 @@ type Run struct {
 	Overload  news.Overload  `json:"overload,omitzero"`
 	NodeLists news.NodeLists `json:"node_lists,omitempty"`
 	Measured  []Measurement  `json:"measured"`
+
+	// config is the [news.Rules.Config] of a run that has just taken place.
+	config string
 }
 
 // A Measurement is one value that a check measured.

@@ -22,6 +22,8 @@ type Problem struct {
 	// Unchecked is set if the problem's check no longer runs.
 	Unchecked bool        `json:"unchecked,omitempty"`
 	Course    news.Course `json:"course,omitzero"`
+	// Configs holds the [news.Rules.Config] of the runs that have found the problem as it is stored.
+	Configs []string `json:"configs,omitempty"`
 }
 
 // A problem is flapping from its third onset within an hour, until it has neither come nor gone for half an hour.

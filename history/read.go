@@ -33,7 +33,7 @@ func isUnknownVersion(err error) bool {
 	return ok
 }
 
-// ReadLatestSummary returns the newest readable run in dir, without its problems and measurements.
+// ReadLatestSummary returns the newest full run in dir, or else the newest run, without its problems and measurements.
 // It returns the zero Run if there is none. It skips damaged files, and returns a message about each of them.
 func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 	opened, err := safepath.OpenDir(dir)
@@ -45,12 +45,16 @@ func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 	files, err := listRunFiles(opened)
 	for _, file := range slices.Backward(files) {
 		run, err := readRunFile(opened, file, decodeRunSummary)
-		if err == nil {
+		switch {
+		case err != nil:
+			damaged = append(damaged, err.Error())
+		case run.IsFull():
 			return run, damaged, nil
+		case latest.Started.IsZero():
+			latest = run
 		}
-		damaged = append(damaged, err.Error())
 	}
-	return Run{}, damaged, err
+	return latest, damaged, err
 }
 
 // ReadRuns returns the runs in dir, the oldest first. It works even while another process has the store open.
@@ -212,6 +216,7 @@ func decodeRunSummary(input io.Reader) (Run, error) {
 		"found":    &run.Found,
 
 		"only_outages": &run.OnlyOutages,
+		"all_checks":   &run.AllChecks,
 		"simulated":    &run.Simulated,
 	}
 

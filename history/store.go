@@ -56,7 +56,7 @@ type Store struct {
 // ErrBusy is wrapped by the error that [Open] returns if another process has the store open.
 var ErrBusy = errors.New("another run is using")
 
-// Open locks and returns the store in dir. It creates the directory if necessary.
+// Open locks and returns the store in dir. It creates the directory if necessary. A read-only store can be opened too.
 func Open(dir string) (*Store, error) {
 	opened, err := safepath.MakeDir(dir)
 	if err != nil {
@@ -65,8 +65,10 @@ func Open(dir string) (*Store, error) {
 
 	lockFile, err := openRegularFile(opened, lockFileName, os.O_RDWR|os.O_CREATE)
 	if err != nil {
-		opened.Close()
-		return nil, unusableDirError(dir, err)
+		if lockFile, _ = openRegularFile(opened, lockFileName, os.O_RDONLY); lockFile == nil {
+			opened.Close()
+			return nil, unusableDirError(dir, err)
+		}
 	}
 
 	store := &Store{dir: opened, lockFile: lockFile}
@@ -277,6 +279,32 @@ func (s *Store) Replace(run Run) error {
 		earlier, err := readRunFile(s.dir, name, decodeRunSummary)
 		return err != nil || run.supersedes(earlier)
 	}))
+}
+
+// IsEmpty reports whether the store has no run.
+func (s *Store) IsEmpty() bool {
+	names, _ := listRunFiles(s.dir)
+	return len(names) == 0
+}
+
+// TakeRuns moves the runs of a store with newer ones to this store, the oldest first. It drops those that are damaged.
+func (s *Store) TakeRuns(newer *Store) error {
+	names, err := listRunFiles(newer.dir)
+	if err != nil {
+		return err
+	}
+
+	for _, name := range names {
+		if run, err := readRunFile(newer.dir, name, decodeFullRun); err == nil {
+			if _, err := s.add(run); err != nil {
+				return err
+			}
+		}
+		if err := newer.dir.Remove(name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // add writes the run's file, and returns the names of all run files, the oldest first.

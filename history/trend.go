@@ -74,7 +74,7 @@ func findLastCompleteRun(runs []Run) int {
 	}
 
 	for i, run := range slices.Backward(runs) {
-		if len(run.Measured) > 0 && (run.isKnownComplete() || run.checksAsMuchAs(mostResults)) {
+		if len(run.Measured) > 0 && (run.IsFull() || run.checksAsMuchAs(mostResults)) {
 			return i
 		}
 	}

@@ -51,9 +51,23 @@ var recheckSetting = &checks.Setting[platform.Duration]{
 	Within: checks.Between(0, platform.Duration(5*time.Minute)),
 }
 
+// Recipients are the settings that say where alerts go. They name their secrets, but have none.
+type Recipients struct {
+	Mail    notify.Mail    `json:"mail,omitzero"`
+	Webhook notify.Webhook `json:"webhook,omitzero"`
+}
+
+// Channels returns the channel of each recipient.
+func (r Recipients) Channels(readSecret notify.SecretReader) []notify.Channel {
+	return slices.Concat(r.Webhook.Channels(readSecret), r.Mail.Channels(readSecret))
+}
+
 // Notify holds the settings of the section "notify".
 type Notify struct {
-	Channels     []notify.Channel
+	Channels []notify.Channel
+	// Recipients may be stored for a later run. It is empty if another user owns their file, because a copy would lose the
+	// limits on that user's secrets.
+	Recipients   Recipients
 	RecheckAfter time.Duration
 	Heartbeat    notify.Heartbeat
 	ReadSecret   notify.SecretReader
@@ -72,12 +86,13 @@ func LoadNotify(suite checks.Suite, paths []string) (Notify, error) {
 	}
 
 	scope := loaded.Scope()
-	channels := slices.Concat(
-		webhookSetting.Value(scope).Channels(loaded.ReadSecret),
-		mailSetting.Value(scope).Channels(loaded.ReadSecret),
-	)
+	recipients := Recipients{Mail: mailSetting.Value(scope), Webhook: webhookSetting.Value(scope)}
+	channels := recipients.Channels(loaded.ReadSecret)
+	if len(loaded.untrustedOwnerByKey) > 0 {
+		recipients = Recipients{}
+	}
 
-	// A run without a recipient wakes nobody, and may be a cron line whose timeout(1) is shorter than the default pause.
+	// A run without a recipient wakes nobody.
 	// Setting.Given would miss a user who has written the default value.
 	recheckAfter := time.Duration(recheckSetting.Value(scope))
 	if _, isExplicit := scope.Settings[recheckSetting.Name()]; !isExplicit && len(channels) == 0 {
@@ -86,6 +101,7 @@ func LoadNotify(suite checks.Suite, paths []string) (Notify, error) {
 
 	return Notify{
 		Channels:     channels,
+		Recipients:   recipients,
 		RecheckAfter: recheckAfter,
 		Heartbeat:    heartbeatSetting.Value(scope),
 		ReadSecret:   loaded.ReadSecret,

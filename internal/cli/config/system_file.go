@@ -17,6 +17,9 @@ const SystemFile = "/etc/carbonio-check/config.yaml"
 // DefaultFileVariable is the environment variable that names the configuration for a run without --config.
 const DefaultFileVariable = "CARBONIO_CHECK_CONFIG"
 
+// ErrUnsafeSystemFile is wrapped by the error for a system's configuration that nothing may be taken from.
+var ErrUnsafeSystemFile = errors.New("cannot use the system's configuration")
+
 var useByDefaultSetting = &checks.Setting[bool]{
 	Key:     "use_by_default",
 	Default: true,
@@ -31,7 +34,7 @@ func LoadSystemFile(suite checks.Suite, path string) (loaded Config, applies boo
 	}
 
 	if err := verifyOnlyRootCanChange(path); err != nil {
-		return Config{}, false, fmt.Errorf("cannot use the system's configuration: %w", err)
+		return Config{}, false, fmt.Errorf("%w: %w", ErrUnsafeSystemFile, err)
 	}
 	if loaded, err = Load(suite, path); err != nil {
 		return Config{}, false, err

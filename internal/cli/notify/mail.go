@@ -28,11 +28,11 @@ import (
 // Mail is the setting notify.mail.
 type Mail struct {
 	// Server is a host or a URL; see [mailserver.ParseSMTP].
-	Server   string             `yaml:"server"`
-	From     string             `yaml:"from"`
-	To       []string           `yaml:"to"`
-	User     string             `yaml:"user"`
-	Password platform.SecretRef `yaml:"password"`
+	Server   string             `yaml:"server" json:"server"`
+	From     string             `yaml:"from" json:"from"`
+	To       []string           `yaml:"to" json:"to"`
+	User     string             `yaml:"user" json:"user,omitempty"`
+	Password platform.SecretRef `yaml:"password" json:"password,omitzero"`
 }
 
 // Validate returns an error if a value is missing or invalid. It repeats no value, which may be a misplaced secret.

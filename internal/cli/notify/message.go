@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 
+	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/model/remote"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -50,6 +51,21 @@ func FailureMessage(err error, isInConfiguration bool) Message {
 	}
 	return newNotice(stateUnknown, headline,
 		"Problems may go unnoticed until this is fixed. The reason is in the log of the scheduled run.", err.Error())
+}
+
+// RecoveryMessage returns the message about the first run that has finished after a [FailureMessage]. It must not read as
+// if all were well while one of the open problems harms users.
+func RecoveryMessage(open []report.Known) Message {
+	state, headline := stateOK, "the checks run again"
+	if harm, harmText := describeOpenHarm(open); harm != news.Harmless {
+		state, headline = stateOfHarm(harm), headline+", but "+harmText
+	}
+	return newNotice(state, headline, "A run has finished. If it has news, another message follows.", "")
+}
+
+// ChannelsWorkMessage returns the message that ends a [DeadChannelsMessage].
+func ChannelsWorkMessage() Message {
+	return newNotice(stateOK, "alerts reach all recipients again", "The recipient that could not be notified works again, or was removed.", "")
 }
 
 // DeadChannelsMessage returns the message that tells a working channel of deliveries that have failed.

@@ -121,7 +121,7 @@ func (w newsWriter) composeCannotCheck() Message {
 func (w newsWriter) subject() string {
 	lead := w.items[0]
 	state, text := stateOf(lead), w.describeNews(lead)
-	harm, harmText := w.describeOpenHarm()
+	harm, harmText := describeOpenHarm(w.Open)
 	failures := len(xslices.Filter(w.Open, func(problem report.Known) bool { return problem.Status == checks.Fail }))
 
 	switch {
@@ -309,9 +309,9 @@ func describeDownMembers(members []news.DownMember) string {
 }
 
 // describeOpenHarm returns the worst harm that goes on, with a text such as "webmail is still down".
-func (w newsWriter) describeOpenHarm() (news.Harm, string) {
+func describeOpenHarm(open []report.Known) (news.Harm, string) {
 	var worst news.Facts
-	for _, problem := range w.Open {
+	for _, problem := range open {
 		if problem.News.Harm.Exceeds(worst.Harm) {
 			worst = problem.News
 		}

@@ -15,7 +15,7 @@ const webhookID = "webhook"
 // Webhook is the setting notify.webhook.
 type Webhook struct {
 	// URL is a secret, because whoever knows it can post messages.
-	URL platform.SecretRef `yaml:"url"`
+	URL platform.SecretRef `yaml:"url" json:"url"`
 }
 
 // Validate returns an error unless the URL is in a file.

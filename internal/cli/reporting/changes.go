@@ -49,7 +49,7 @@ func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen term
 
 // renderHTMLWithHistory writes the HTML report with the results and the measurements of earlier runs.
 func (p *Publisher) renderHTMLWithHistory(w io.Writer, result report.Report, _ terminal.Terminal) error {
-	runs, _, _ := history.ReadDays(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no history.
+	runs, _, _ := NewStateDir(p.opts.StateDir).ReadDays(history.EvenlySpacedRuns) // If the runs are unreadable, the page has no history.
 	return history.WriteHTML(w, result, append(runs, p.comparison.current), p.env.Suite)
 }
 
@@ -73,8 +73,12 @@ func (p *Publisher) writeAndStore(result report.Report) error {
 	if writeErr != nil || !wasShown {
 		run = run.WithChangesUnreported(p.comparison.previous)
 	}
+
+	hadUsedSpare := p.store.usesSpare()
 	if err := p.saveRun(run, result); err != nil {
 		p.env.Warn(err.Error())
+	} else if p.store.usesSpare() && !hadUsedSpare {
+		p.env.Warn(p.opts.StateDir + " cannot be written, so the state stays in memory until it can")
 	}
 	return writeErr
 }
@@ -86,7 +90,7 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 		p.warnNotCompared(err)
 	}
 
-	rules := p.opts.rules()
+	rules := p.opts.rules(result)
 	rules.IsGate = p.opts.FailOn == FailOnNew
 
 	current, changes := previous.Advance(result, rules)

@@ -3,9 +3,6 @@ package reporting
 // This file keeps track of what each channel has received.
 
 import (
-	"os"
-	"path/filepath"
-
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/x/xslices"
@@ -17,68 +14,33 @@ import (
 // missed, and neither another channel nor a run by hand can use up its news.
 const channelStateDir = "notified"
 
-// spareStateVariable names a directory in memory, and is set by the packaged units. It takes the state of a channel while
-// the disk is full or read-only, or the five-minute timer would report that very outage on each of its runs.
-const spareStateVariable = "CARBONIO_CHECK_SPARE_STATE"
-
 // lockChannels keeps two timers from telling the recipients the same. The store that it returns stays empty.
-func (n notifier) lockChannels() (*history.Store, error) {
-	return history.Open(filepath.Join(n.opts.StateDir, channelStateDir))
-}
-
-// channelDirs returns the directory of a channel's state, and the spare one, which may be "".
-func (n notifier) channelDirs(channel notify.Channel) (regular, spare string) {
-	if dir := os.Getenv(spareStateVariable); dir != "" {
-		spare = filepath.Join(dir, channelStateDir, channel.ID)
-	}
-	return filepath.Join(n.opts.StateDir, channelStateDir, channel.ID), spare
+func (n notifier) lockChannels() (*runStore, error) {
+	return n.state.subdir(channelStateDir).openStore()
 }
 
 // readChannelState returns the last run that the channel knows of. It returns the zero Run with an error.
 func (n notifier) readChannelState(channel notify.Channel, result report.Report) (history.Run, error) {
-	read := func(dir string) (history.Run, error) {
-		store, err := history.Open(dir)
-		if err != nil {
-			return history.Run{}, err
-		}
-		defer store.Close()
-
-		run, _, err := store.LastComparableRun(result, n.opts.Invocation.Machine.Fingerprint)
-		return run, err
+	store, err := n.state.subdir(channelStateDir).subdir(channel.ID).openStore()
+	if err != nil {
+		return history.Run{}, err
 	}
+	defer store.close()
 
-	regular, spare := n.channelDirs(channel)
-	if _, err := os.Lstat(spare); err == nil {
-		if run, err := read(spare); err == nil && !run.Started.IsZero() {
-			return run, nil
-		}
-	}
-	return read(regular)
+	run, _, err := store.lastComparableRun(result, n.opts.Invocation.Machine.Fingerprint)
+	return run, err
 }
 
 func (n notifier) writeChannelState(channel notify.Channel, run history.Run) error {
 	run.Machine = n.opts.Invocation.Machine.Fingerprint
 	run.Measured = nil
 
-	write := func(dir string) error {
-		store, err := history.Open(dir)
-		if err != nil {
-			return err
-		}
-		defer store.Close()
-		return store.Replace(run)
-	}
-
-	regular, spare := n.channelDirs(channel)
-	switch err := write(regular); {
-	case spare == "":
-		return err
-	case err == nil:
-		return os.RemoveAll(spare)
-	case write(spare) != nil:
+	store, err := n.state.subdir(channelStateDir).subdir(channel.ID).openStore()
+	if err != nil {
 		return err
 	}
-	return nil
+	defer store.close()
+	return store.write((*history.Store).Replace, run)
 }
 
 // A channelUpdate takes one channel from the last run that it knows of to the current one.
@@ -96,7 +58,7 @@ type channelUpdate struct {
 func (n notifier) compareWithChannels(result report.Report) []*channelUpdate {
 	return xslices.Map(n.config.Channels, func(channel notify.Channel) *channelUpdate {
 		previous, err := n.readChannelState(channel, result)
-		current, changes := previous.Advance(result, n.rules())
+		current, changes := previous.Advance(result, n.rules(result))
 		return &channelUpdate{channel: channel, previous: previous, current: current, changes: changes, readErr: err}
 	})
 }

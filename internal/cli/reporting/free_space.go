@@ -2,7 +2,6 @@ package reporting
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/history"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
@@ -17,7 +16,7 @@ func addEarlierFreeSpace(record *runner.MergedRun, opts Options) {
 	}
 
 	// Without readable runs there is no forecast. The comparison with the last run reports an unusable state.
-	runs, _, _ := history.ReadDays(opts.StateDir, nil)
+	runs, _, _ := NewStateDir(opts.StateDir).ReadDays(nil)
 	nodes := xslices.Map(record.Scope.Vantages, func(vantage checks.Vantage) string { return vantage.Node })
 
 	samples := map[growth.Filesystem][]growth.Sample{}

@@ -1,15 +1,14 @@
 package reporting
 
-// This file sends the messages about carbonio-check itself: a run that has failed, and a channel that is dead.
+// This file sends the messages about carbonio-check itself: a run that has failed, and a channel that is dead. Like any
+// problem, each has one alert, reminders, and one OK.
 
 import (
-	"cmp"
 	"context"
-	"os"
 	"slices"
+	"strings"
 	"time"
 
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/statefile"
 	"carbonio-check/internal/model/news"
@@ -22,16 +21,19 @@ const (
 	deadChannelInterval = 7 * 24 * time.Hour
 )
 
-// A notice is a message that a channel has received.
+// A notice is an alert that a channel has received, and whose OK it has not.
 type notice struct {
 	// Receiver and DeadChannel are the IDs of channels. DeadChannel is empty if the notice is about a failed run.
 	Receiver    string `json:"Receiver"`
 	DeadChannel string `json:"DeadChannel,omitempty"`
-	// Timer is that of the failed run.
+	// Job says which runs can end the trouble: all with one configuration, or only those of one command.
+	Job string `json:"Job,omitempty"`
+	// Timer takes the place of Job in the files of releases up to 0.9.0.
 	Timer notify.Timer `json:"Timer,omitempty"`
 	Sent  time.Time    `json:"Sent"`
 }
 
+// isRecent reports whether it is too early for a reminder.
 func (n notice) isRecent() bool {
 	interval := Daily
 	if n.DeadChannel != "" {
@@ -42,99 +44,169 @@ func (n notice) isRecent() bool {
 	return !n.Sent.After(now) && !news.IsDue(n.Sent, now, interval)
 }
 
-// noticesDir returns the directory of the notices. If there is a spare one, they stay there, where a full disk cannot
-// make them repeat. A reboot repeats them once.
-func (n notifier) noticesDir() string { return cmp.Or(os.Getenv(spareStateVariable), n.opts.StateDir) }
-
-// readNotices returns the recent notices. Without a readable file, a notice is merely repeated.
-func (n notifier) readNotices() []notice {
-	notices, _ := statefile.Read[[]notice](n.noticesDir(), noticesFileName)
-	return xslices.Filter(notices, notice.isRecent)
+func (n notice) hasSameTroubleAs(other notice) bool {
+	return n.Receiver == other.Receiver && n.DeadChannel == other.DeadChannel && (n.Job == other.Job || n.DeadChannel != "")
 }
 
-func (n notifier) writeNotices(notices []notice) {
-	if err := statefile.Write(n.noticesDir(), noticesFileName, notices); err != nil {
-		n.env.Warn(noticesFileName + " cannot be written: " + err.Error())
+// notices are the content of their file.
+type notices []notice
+
+// hasRecent reports whether the receiver of wanted has lately heard of its trouble.
+func (all notices) hasRecent(wanted notice) bool {
+	return slices.ContainsFunc(all, func(sent notice) bool { return sent.hasSameTroubleAs(wanted) && sent.isRecent() })
+}
+
+// with returns the notices with one that has just been sent.
+func (all notices) with(sent notice) notices {
+	sent.Sent = time.Now()
+	return append(all.without(sent.hasSameTroubleAs), sent)
+}
+
+func (all notices) without(isDropped func(notice) bool) notices {
+	return slices.DeleteFunc(slices.Clone(all), isDropped)
+}
+
+// configJob stands for all runs with this configuration. An error in it stops them all, and is one trouble.
+func (n notifier) configJob() string { return "-c " + identifyConfig(n.job.ConfigPaths) }
+
+// commandJob stands for the runs of this command, which may fail while others work.
+func (n notifier) commandJob() string {
+	command := n.job.Names
+	switch n.opts.timer() {
+	case notify.OutagesTimer:
+		command = []string{"outages"}
+	case notify.FleetTimer:
+		command = slices.Concat([]string{"fleet"}, command)
+	}
+	return strings.Join(command, " ") + " " + n.configJob()
+}
+
+// failedJob returns the job that a failure of this run concerns.
+func (n notifier) failedJob() string {
+	if n.configErr != nil {
+		return n.configJob()
+	}
+	return n.commandJob()
+}
+
+// readNoticesFile returns the notices as they are stored. Without a readable file, an alert is merely repeated.
+func (n notifier) readNoticesFile() notices {
+	stored, _ := statefile.Read[notices](n.state.dirOf(noticesFileName), noticesFileName)
+	return stored
+}
+
+// readNotices returns the notices in today's form. Releases up to 0.9.0 stored no job, and left notices in the file after
+// their trouble had ended.
+func (n notifier) readNotices() notices {
+	stored := n.readNoticesFile().without(func(sent notice) bool { return sent.Job == "" && !sent.isRecent() })
+	for sent := range xslices.Pointers(stored) {
+		if sent.Job == "" && sent.DeadChannel == "" && (sent.Timer == n.opts.timer() || n.configErr != nil) {
+			sent.Job, sent.Timer = n.failedJob(), 0
+		}
+	}
+	return stored
+}
+
+func (n notifier) updateNotices(current notices) {
+	if slices.Equal(n.readNoticesFile(), current) {
+		return
+	}
+	if err := writeStateFile(n.state, noticesFileName, current); err != nil {
+		n.env.Warn(err.Error())
 	}
 }
 
 // sendFailure reports the error of a run, because silence would mean that nothing has changed. It returns that error.
-// The five-minute timer does so once a day, and then also speaks for the daily run.
 func (n notifier) sendFailure(ctx context.Context, failure error) error {
-	if isExitStatus(failure) || len(n.config.Channels) == 0 {
+	if !isFailure(failure) || len(n.config.Channels) == 0 {
 		return failure
 	}
 
-	_, configErr := config.Load(n.env.Suite, n.job.ConfigPaths...)
-	message := notify.FailureMessage(failure, configErr != nil)
-	notices := n.readNotices()
+	current := n.readNotices()
+	noticeFor := func(channel notify.Channel) notice { return notice{Receiver: channel.ID, Job: n.failedJob()} }
+	uninformed := xslices.Filter(n.config.Channels, func(channel notify.Channel) bool { return !current.hasRecent(noticeFor(channel)) })
 
-	var deliveries []*notify.Delivery
-	for _, channel := range n.config.Channels {
-		isRepetition := slices.ContainsFunc(notices, func(sent notice) bool {
-			isSameFailure := n.opts.isOutagesRun() || sent.Timer == notify.OutagesTimer && configErr != nil
-			return sent.Receiver == channel.ID && sent.DeadChannel == "" && isSameFailure
-		})
-		if !isRepetition {
-			deliveries = append(deliveries, &notify.Delivery{Channel: channel, Message: message})
-		}
+	for _, channel := range n.sendToAll(ctx, uninformed, notify.FailureMessage(failure, n.configErr != nil)) {
+		current = current.with(noticeFor(channel))
 	}
-	if len(deliveries) == 0 {
-		return failure
-	}
-
-	n.deliver(ctx, deliveries)
-	for _, delivery := range deliveries {
-		if delivery.Err == nil {
-			notices = append(notices, notice{Receiver: delivery.Channel.ID, Timer: n.opts.timer(), Sent: time.Now()})
-		}
-	}
-	n.writeNotices(notices)
+	n.updateNotices(current)
 	return failure
 }
 
-// tellOfDeadChannels tells the other channels of the deliveries that have failed, unless they know. The run has finished,
-// so it also forgets the failures of earlier ones. Only the five-minute timer can show that its own have ended.
-func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.Delivery) {
-	if len(n.config.Channels) == 0 {
-		return
+// sendEndOfFailure tells the channels that know of a failed run that this one has finished. It reports whether it has reached
+// them all.
+func (n notifier) sendEndOfFailure(ctx context.Context, updates []*channelUpdate) bool {
+	hasEnded := func(sent notice) bool {
+		return sent.DeadChannel == "" && (sent.Job == n.configJob() || sent.Job == n.commandJob())
 	}
 
+	stored := n.readNotices()
+	var deliveries []*notify.Delivery
+	for _, update := range updates {
+		if slices.ContainsFunc(stored, func(sent notice) bool { return sent.Receiver == update.channel.ID && hasEnded(sent) }) {
+			deliveries = append(deliveries, &notify.Delivery{Channel: update.channel, Message: notify.RecoveryMessage(update.current.OpenIncidents())})
+		}
+	}
+	isDelivered := n.deliver(ctx, deliveries)
+
+	unreached := xslices.Map(failedDeliveries(deliveries), func(delivery *notify.Delivery) string { return delivery.Channel.ID })
+	n.updateNotices(stored.without(func(sent notice) bool { return hasEnded(sent) && !slices.Contains(unreached, sent.Receiver) }))
+	return isDelivered
+}
+
+// tellOfDeadChannels tells the other channels of the deliveries that have failed, unless they know, and of the end of that.
+func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.Delivery) {
 	hasFailed := map[string]bool{}
 	for _, delivery := range attempted {
 		hasFailed[delivery.Channel.ID] = delivery.Err != nil
 	}
 
 	stored := n.readNotices()
-	notices := xslices.Filter(stored, func(sent notice) bool {
-		if sent.DeadChannel == "" {
-			return sent.Timer == notify.OutagesTimer && !n.opts.isOutagesRun()
-		}
+	current := stored.without(func(sent notice) bool {
 		isDead, wasTried := hasFailed[sent.DeadChannel]
-		return isDead || !wasTried
+		isConfigured := slices.ContainsFunc(n.config.Channels, func(channel notify.Channel) bool { return channel.ID == sent.DeadChannel })
+		return wasTried && !isDead || sent.DeadChannel != "" && sent.Job == n.configJob() && !isConfigured
 	})
 
 	failed := failedDeliveries(attempted)
-	var deliveries []*notify.Delivery
+	noticesFor := func(channel notify.Channel) []notice {
+		return xslices.Map(failed, func(dead *notify.Delivery) notice {
+			return notice{Receiver: channel.ID, DeadChannel: dead.Channel.ID, Job: n.configJob()}
+		})
+	}
+
+	var uninformed, relieved []notify.Channel
 	for _, channel := range n.config.Channels {
-		knowsOf := func(dead *notify.Delivery) bool {
-			return slices.ContainsFunc(notices, func(sent notice) bool { return sent.Receiver == channel.ID && sent.DeadChannel == dead.Channel.ID })
-		}
-		if !hasFailed[channel.ID] && !xslices.All(failed, knowsOf) {
-			deliveries = append(deliveries, &notify.Delivery{Channel: channel, Message: notify.DeadChannelsMessage(failed)})
+		isAboutDeadChannel := func(sent notice) bool { return sent.Receiver == channel.ID && sent.DeadChannel != "" }
+		switch {
+		case hasFailed[channel.ID]:
+		case !xslices.All(noticesFor(channel), current.hasRecent):
+			uninformed = append(uninformed, channel)
+		case slices.ContainsFunc(stored, isAboutDeadChannel) && !slices.ContainsFunc(current, isAboutDeadChannel):
+			relieved = append(relieved, channel)
 		}
 	}
 
+	for _, channel := range n.sendToAll(ctx, uninformed, notify.DeadChannelsMessage(failed)) {
+		for _, sent := range noticesFor(channel) {
+			current = current.with(sent)
+		}
+	}
+	n.sendToAll(ctx, relieved, notify.ChannelsWorkMessage())
+	n.updateNotices(current)
+}
+
+// sendToAll returns the channels that the message has reached.
+func (n notifier) sendToAll(ctx context.Context, channels []notify.Channel, message notify.Message) (reached []notify.Channel) {
+	deliveries := xslices.Map(channels, func(channel notify.Channel) *notify.Delivery {
+		return &notify.Delivery{Channel: channel, Message: message}
+	})
 	n.deliver(ctx, deliveries)
+
 	for _, delivery := range deliveries {
-		for _, dead := range failed {
-			if delivery.Err == nil {
-				notices = append(notices, notice{Receiver: delivery.Channel.ID, DeadChannel: dead.Channel.ID, Sent: time.Now()})
-			}
+		if delivery.Err == nil {
+			reached = append(reached, delivery.Channel)
 		}
 	}
-
-	if !slices.Equal(notices, stored) {
-		n.writeNotices(notices)
-	}
+	return reached
 }

@@ -1,8 +1,11 @@
 package reporting
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"carbonio-check/history"
@@ -44,7 +47,10 @@ type notifier struct {
 	env    app.Env
 	opts   Options
 	job    Job
+	state  StateDir
 	config config.Notify
+	// configErr is set if the configuration is unusable. config then has only the channels to tell of that.
+	configErr error
 	// deadline is zero if the job has none.
 	deadline time.Time
 }
@@ -53,30 +59,27 @@ type notifier struct {
 // It then sends each configured channel its news, and the error if there was one. If all has been delivered, it requests
 // the heartbeat. A failed delivery overrides the exit status of the verdict.
 func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) error {
-	if job.ConfigErr != nil {
-		return job.ConfigErr
-	}
-
-	n := notifier{env: env, opts: opts, job: job}
+	n := notifier{env: env, opts: opts, job: job, state: NewStateDir(opts.StateDir), configErr: job.ConfigErr}
 	if job.Deadline > 0 {
 		n.deadline = time.Now().Add(job.Deadline)
 	}
 	if opts.Notify {
-		var err error
-		if n.config, err = config.LoadNotify(env.Suite, job.ConfigPaths); err != nil {
-			return err
-		}
+		n.config, n.configErr = n.loadConfig()
 	}
 
 	giveUp := time.Now().Add(n.lockWait())
 	if len(n.config.Channels) > 0 {
-		// The state of each channel reports an unusable directory.
 		lock, err := awaitLock(ctx, giveUp, n.lockChannels)
-		if err == nil {
-			defer lock.Close()
-		} else if errors.Is(err, history.ErrBusy) || isExitStatus(err) {
-			return n.sendFailure(ctx, err)
+		if err != nil {
+			return n.sendFailure(ctx, cmp.Or(n.configErr, err))
 		}
+		defer lock.close()
+	}
+	if n.configErr != nil {
+		return n.sendFailure(ctx, n.configErr)
+	}
+	if opts.Notify {
+		n.storeRecipients()
 	}
 
 	publisher, err := awaitLock(ctx, giveUp, func() (*Publisher, error) { return NewPublisher(env, opts) })
@@ -92,24 +95,35 @@ func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) e
 	err = publisher.Publish(outcome.Report, outcome.Nodes)
 
 	// An interrupted run leaves its changes to the next one.
-	isComplete := !outcome.Report.Run.Interrupted
-	if isComplete && n.deliversDespiteStop(ctx) {
+	if !opts.Notify || outcome.Report.Run.Interrupted {
+		return n.sendFailure(ctx, err)
+	}
+	return n.sendOutcome(ctx, outcome, err)
+}
+
+// sendOutcome sends all that follows from a complete run, whose report was published with publishErr.
+func (n notifier) sendOutcome(ctx context.Context, outcome Outcome, publishErr error) error {
+	if n.deliversDespiteStop(ctx) {
 		ctx = context.WithoutCancel(ctx)
 		n.deadline = time.Now() // Each channel gets one attempt.
 	}
-	isDelivered := !isComplete || n.sendNews(ctx, outcome.updates, *publisher.published)
-	if err != nil && !isExitStatus(err) {
-		return n.sendFailure(ctx, err)
+
+	if isFailure(publishErr) {
+		n.sendNews(ctx, outcome)
+		return n.sendFailure(ctx, publishErr)
 	}
-	if !isDelivered || isComplete && !n.sendHeartbeat(ctx) {
+
+	isEndDelivered := n.sendEndOfFailure(ctx, outcome.updates)
+	if !n.sendNews(ctx, outcome) || !isEndDelivered || !n.sendHeartbeat(ctx) {
 		return app.ExitCannotRun
 	}
-	return err
+	return publishErr
 }
 
-func isExitStatus(err error) bool {
-	_, ok := errors.AsType[app.ExitStatus](err)
-	return ok
+// isFailure reports whether err is an error, as opposed to none or a mere exit status.
+func isFailure(err error) bool {
+	_, isStatus := errors.AsType[app.ExitStatus](err)
+	return err != nil && !isStatus
 }
 
 // lockWait returns how long the run waits for another one.
@@ -138,27 +152,42 @@ func awaitLock[T any](ctx context.Context, giveUp time.Time, open func() (*T, er
 	}
 }
 
-func (n notifier) rules() news.Rules {
-	rules := n.opts.rules()
+func (n notifier) rules(result report.Report) news.Rules {
+	rules := n.opts.rules(result)
 	rules.ByIncident = true
 	return rules
 }
 
 // sendNews sends each channel what it has not received, and records that. It reports whether every delivery succeeded.
-func (n notifier) sendNews(ctx context.Context, updates []*channelUpdate, result report.Report) bool {
+func (n notifier) sendNews(ctx context.Context, outcome Outcome) bool {
+	if len(n.config.Channels) == 0 {
+		return !n.warnOfUnsentNews(outcome.Report)
+	}
+
 	var deliveries []*notify.Delivery
-	for _, update := range updates {
-		if update.delivery = n.composeDelivery(update, result); update.delivery != nil {
+	for _, update := range outcome.updates {
+		if update.delivery = n.composeDelivery(update, outcome.Report); update.delivery != nil {
 			deliveries = append(deliveries, update.delivery)
 		}
 	}
 	isDelivered := n.deliver(ctx, deliveries)
 
-	for _, update := range updates {
+	for _, update := range outcome.updates {
 		n.recordUpdate(update)
 	}
 	n.tellOfDeadChannels(ctx, deliveries)
 	return isDelivered
+}
+
+// warnOfUnsentNews reports whether a recipient would get a message, if there were one.
+func (n notifier) warnOfUnsentNews(result report.Report) bool {
+	_, changes := history.Run{}.Advance(result, n.rules(result))
+	message, hasNews := notify.Compose(notify.Update{Report: result, Changes: changes})
+	if hasNews {
+		files := cmp.Or(strings.Join(n.job.ConfigPaths, ", "), "a configuration, and name it with -c")
+		n.env.Warn(fmt.Sprintf("the alert %q has no recipient; remove --notify, or set notify.mail or notify.webhook in %s", message.Subject(), files))
+	}
+	return hasNews
 }
 
 func (n notifier) sendHeartbeat(ctx context.Context) bool {

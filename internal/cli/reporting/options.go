@@ -97,8 +97,14 @@ func (o Options) timer() notify.Timer {
 	return notify.NodeTimer
 }
 
-func (o Options) rules() news.Rules {
-	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, Kind: o.Kind}
+// rules returns how the report is compared with earlier ones.
+func (o Options) rules(result report.Report) news.Rules {
+	return news.Rules{
+		RemindAfter:         o.RemindAfter,
+		RemindOfOutageAfter: o.RemindOfOutageAfter,
+		Kind:                o.Kind,
+		Config:              identifyConfig(result.Run.Config),
+	}
 }
 
 // Validate returns an error if an option is invalid or contradicts another.

@@ -1,11 +1,9 @@
 package reporting
 
 import (
-	"errors"
 	"io"
 	"slices"
 
-	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/report"
@@ -19,11 +17,9 @@ type Publisher struct {
 	destinations *output.Destinations[report.Report]
 	// nodes holds the observations behind the report, for the support bundle.
 	nodes []runner.Node
-	// published is the report, or nil if the run has not made one.
-	published *report.Report
 
 	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
-	store      *history.Store
+	store      *runStore
 	comparison previousRunComparison
 	// vanished describes the problems that a second look has not found again.
 	vanished []string
@@ -40,14 +36,16 @@ func NewPublisher(env app.Env, opts Options) (*Publisher, error) {
 		return publisher, nil
 	}
 
-	var err error
-	publisher.store, err = history.Open(opts.storeDir())
-	if errors.Is(err, history.ErrBusy) {
+	store, err := opts.storeDir().openStore()
+	switch {
+	case err != nil:
 		publisher.Close()
 		return nil, err
-	}
-	if err != nil {
-		publisher.warnNotCompared(err)
+	case store.openErr != nil:
+		store.close()
+		publisher.warnNotCompared(store.openErr)
+	default:
+		publisher.store = store
 	}
 	return publisher, nil
 }
@@ -85,7 +83,7 @@ func (p *Publisher) renderSupportBundle(w io.Writer, result report.Report) error
 func (p *Publisher) Close() {
 	p.destinations.Close()
 	if p.store != nil {
-		p.store.Close()
+		p.store.close()
 	}
 }
 
@@ -94,7 +92,6 @@ func (p *Publisher) Close() {
 func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	p.nodes = nodes
 	result.Run.Notes = slices.Concat(p.env.ConfigNotes, result.Run.Notes)
-	p.published = &result
 
 	if err := p.write(result); err != nil {
 		return err

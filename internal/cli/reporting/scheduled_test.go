@@ -255,7 +255,7 @@ func TestThereIsNoPauseWithoutARecipient(t *testing.T) {
 		simulate(t, config, func(t *testing.T, s *site) {
 			result := s.daily(postfixStopped, healthy)
 			assert.Zero(t, result.took)
-			assert.Equal(t, app.ExitStatus(1), result.err)
+			assert.Equal(t, app.ExitCannotRun, result.err)
 			assert.Contains(t, result.stdout, "carbonio-postfix on mail.example.com is stopped")
 		})
 	}
@@ -280,7 +280,7 @@ func TestAnExplicitPauseNeedsNoRecipient(t *testing.T) {
 
 				lasting := run(postfixStopped)
 				assert.Equal(t, 2, lasting.looks)
-				assert.Equal(t, app.ExitStatus(1), lasting.err)
+				assert.Equal(t, app.ExitCannotRun, lasting.err)
 				assert.Contains(t, lasting.stdout, "carbonio-postfix on mail.example.com is stopped")
 
 				assert.Zero(t, run(postfixStopped).took, "a known failure is not checked twice")
@@ -317,28 +317,18 @@ func TestTheHeartbeatFollowsNoRedirect(t *testing.T) {
 }
 
 func TestOneTimerCannotBeatForAnother(t *testing.T) {
-	simulate(t, "notify:\n  heartbeat: {url: {file: daily}}\n", func(t *testing.T, s *site) {
+	simulate(t, skipSection+"notify:\n  heartbeat: {url: {file: daily}}\n", func(t *testing.T, s *site) {
 		assert.Empty(t, s.outages(healthy).heartbeats)
 		assert.Equal(t, []string{"GET /daily"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 
-		s.configure("notify:\n  heartbeat: {url: {file: daily}, fleet_url: {file: outages}}\n")
+		s.configure(skipSection + "notify:\n  heartbeat: {url: {file: daily}, fleet_url: {file: outages}}\n")
 		assert.Equal(t, []string{"GET /outages"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 	})
 }
 
-func TestTheFiveMinuteTimerTellsOfAnInvalidConfigurationOnceADay(t *testing.T) {
+func TestAnInvalidConfigurationIsToldBeforeAnyHasLoaded(t *testing.T) {
 	simulate(t, "waiver: []\n"+mailOnlyConfig, func(t *testing.T, s *site) {
-		first := s.outages(healthy)
-		require.Len(t, first.mails, 1)
-		assert.Regexp(t, `^UNKNOWN \S+: cannot check, invalid configuration$`, first.mails[0].subject)
-		assert.Empty(t, first.heartbeats)
-
-		s.wait(12 * time.Hour)
-		assert.Empty(t, s.outages(healthy).inbox)
-		assert.Empty(t, s.daily(healthy).inbox)
-
-		s.wait(12 * time.Hour)
-		assert.Len(t, s.outages(healthy).mails, 1)
+		assert.Equal(t, []string{"1 " + invalidConfig, "3 " + invalidConfig}, s.every(12*time.Hour, s.outages, healthy, healthy, healthy))
 
 		s.configure(mailOnlyConfig)
 		s.outages(healthy)
@@ -363,8 +353,6 @@ func TestARunWaitsForTheOtherTimer(t *testing.T) {
 }
 
 func TestAnUnwritableStateRepeatsNoMessage(t *testing.T) {
-	t.Setenv(spareStateVariable, t.TempDir())
-
 	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		s.write("state", "not a directory")
 		assert.Equal(t, []string{"1 " + postfixDown}, s.every(5*time.Minute, s.outages, postfixStopped, postfixStopped))

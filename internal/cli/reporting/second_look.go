@@ -138,7 +138,7 @@ func (n notifier) pendingUpdates(publisher *Publisher, outcome Outcome) []*chann
 	}
 
 	previous := publisher.lastRun(outcome.Report)
-	_, changes := previous.Advance(outcome.Report, n.opts.rules())
+	_, changes := previous.Advance(outcome.Report, n.opts.rules(outcome.Report))
 	return []*channelUpdate{{previous: previous, changes: changes}}
 }
 

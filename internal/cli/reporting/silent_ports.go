@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/history"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/runner"
 )
@@ -19,16 +18,7 @@ func addEarlierSilentPorts(record *runner.MergedRun, opts Options) {
 		return
 	}
 
-	if last, found := ReadLastRun(opts.storeDir()); found {
+	if last, found := opts.storeDir().ReadLastRun(); found {
 		news.EarlierSilentPorts.Set(&record.Scope.Inputs, last.Overload.SilentPorts)
 	}
-}
-
-// ReadLastRun returns the newest readable run of a store, which another process may have open.
-func ReadLastRun(dir string) (_ history.Run, found bool) {
-	runs, _, _ := history.ReadRuns(dir, func(newer, _ int) bool { return newer == 0 })
-	if len(runs) == 0 {
-		return history.Run{}, false
-	}
-	return runs[len(runs)-1], true
 }

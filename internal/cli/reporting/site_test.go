@@ -162,6 +162,8 @@ type scene struct {
 	only []string
 	// takes is the duration of a look.
 	takes time.Duration
+	// err is that of a look that fails.
+	err error
 }
 
 var (
@@ -250,9 +252,11 @@ type site struct {
 	t   *testing.T
 	dir string
 	env app.Env
-	// opts and deadline are the flags of the next runs.
-	opts     Options
-	deadline time.Duration
+	// These are the flags of the next runs, and what the command knows of their configuration.
+	configName string
+	configErr  error
+	opts       Options
+	deadline   time.Duration
 }
 
 // simulate runs the test in simulated time, which starts at firstMorning.
@@ -260,7 +264,8 @@ func simulate(t *testing.T, config string, test func(*testing.T, *site)) {
 	t.Helper()
 	suite, err := subjects.Assemble()
 	require.NoError(t, err)
-	s := &site{servers: startServers(t), dir: t.TempDir(), env: app.Env{Suite: suite}}
+	s := &site{servers: startServers(t), dir: t.TempDir(), configName: "config.yaml", env: app.Env{Suite: suite}}
+	t.Setenv(spareStateVariable, filepath.Join(s.dir, "spare"))
 	s.opts = Options{
 		Outputs:             []string{"tty"},
 		Notify:              true,
@@ -289,8 +294,10 @@ func (s *site) write(name, content string) {
 }
 
 func (s *site) configure(config string) {
-	s.write("config.yaml", strings.Replace(config, "MAIL", s.mailAddress, 1))
+	s.write(s.configName, strings.Replace(config, "MAIL", s.mailAddress, 1))
 }
+
+func (s *site) configPath() string { return filepath.Join(s.dir, s.configName) }
 
 // A runResult is all that a run has done.
 type runResult struct {
@@ -320,11 +327,14 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	if timer == notify.OutagesTimer {
 		selection, opts.Kind = observe.OutagesKeyword, runkind.Outages
 	}
-	configPaths := []string{filepath.Join(s.dir, "config.yaml")}
+	configPaths := []string{s.configPath()}
 
 	look := func(context.Context, time.Duration) (Outcome, error) {
 		seen := scenes[min(result.looks, len(scenes)-1)]
 		result.looks++
+		if seen.err != nil {
+			return Outcome{}, seen.err
+		}
 
 		env.Stdin = strings.NewReader(seen.observedNow(s.t, selection))
 		record, err := records.Read(env, []string{"-"}, records.ReadOptions{ConfigPaths: configPaths})
@@ -339,7 +349,7 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	}
 
 	started := time.Now()
-	result.err = PublishAndNotify(ctx, env, opts, Job{ConfigPaths: configPaths, Deadline: s.deadline, Look: look})
+	result.err = PublishAndNotify(ctx, env, opts, Job{Names: scenes[0].only, ConfigPaths: configPaths, ConfigErr: s.configErr, Deadline: s.deadline, Look: look})
 	result.took = time.Since(started)
 	result.inbox, result.stdout, result.stderr = s.takeInbox(), stdout.String(), stderr.String()
 	return result

@@ -161,6 +161,8 @@ type Rules struct {
 	// Kind is that of the reader's timer. For "outages", only the start, the lasting and the end of a [Harm], or of a possible
 	// one, are news. All else is left to a later run.
 	Kind runkind.Kind
+	// Config identifies the run's configuration files. A run cannot end a problem that only runs with other files have found.
+	Config string
 }
 
 // IsDue reports whether it is time to repeat a message. That may be up to an hour early, because the daily timer's delay

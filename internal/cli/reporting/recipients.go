@@ -1,0 +1,64 @@
+package reporting
+
+// This file finds somebody to tell of an error in the configuration, which may also hide its recipients.
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"reflect"
+	"strings"
+
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/statefile"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/machine"
+)
+
+// identifyConfig returns what tells one job's configuration from another's. It stays the same if the files are edited.
+func identifyConfig(paths []string) string {
+	return strings.Join(xslices.Map(paths, absolutePath), string(filepath.ListSeparator))
+}
+
+// loadConfig returns the section "notify". With an error in the configuration, it has only the channels that last loaded.
+func (n notifier) loadConfig() (config.Notify, error) {
+	section, sectionErr := config.LoadNotify(n.env.Suite, n.job.ConfigPaths)
+	_, loadErr := config.Load(n.env.Suite, n.job.ConfigPaths...)
+	err := cmp.Or(n.job.ConfigErr, loadErr, sectionErr)
+	if err == nil {
+		return section, nil
+	}
+
+	channels := n.readRecipients().Channels(machine.ReadSecret)
+	if len(channels) == 0 && !errors.Is(err, config.ErrUnsafeSystemFile) {
+		channels = section.Channels // No run has stored any yet.
+	}
+	return config.Notify{Channels: channels}, err
+}
+
+func (n notifier) recipientsFileName() string {
+	return "recipients-" + shortHash(identifyConfig(n.job.ConfigPaths)) + ".json"
+}
+
+// readRecipients returns the stored recipients, or none. Their file says where a secret is sent, so it counts only if no
+// other user can have written it.
+func (n notifier) readRecipients() config.Recipients {
+	name := n.recipientsFileName()
+	dir := n.state.dirOf(name)
+	if machine.VerifyProtected(filepath.Join(dir, name)) != nil {
+		return config.Recipients{}
+	}
+
+	recipients, _ := statefile.Read[config.Recipients](dir, name)
+	return recipients
+}
+
+// storeRecipients keeps the recipients of a configuration that has loaded.
+func (n notifier) storeRecipients() {
+	if reflect.DeepEqual(n.config.Recipients, n.readRecipients()) {
+		return
+	}
+	if err := writeStateFile(n.state, n.recipientsFileName(), n.config.Recipients); err != nil {
+		n.env.Warn(err.Error())
+	}
+}

@@ -1,0 +1,140 @@
+package reporting
+
+// This file keeps the state while its disk is full or read-only. Each run would otherwise report that very fault again, and
+// none its end.
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"carbonio-check/history"
+	"carbonio-check/internal/cli/statefile"
+	"carbonio-check/internal/x/safepath"
+	"carbonio-check/machine"
+)
+
+// spareStateVariable names the spare directory. The packaged units set it, because a sandbox may hide the default one.
+const spareStateVariable = "CARBONIO_CHECK_SPARE_STATE"
+
+// A StateDir is a directory of the state, together with a spare one in memory. The spare one takes what cannot be written,
+// so its content is always the newer one.
+type StateDir struct{ path, spare string }
+
+// NewStateDir returns the state at path.
+func NewStateDir(path string) StateDir {
+	return StateDir{path: path, spare: cmp.Or(os.Getenv(spareStateVariable), defaultSpareDir(path))}
+}
+
+// defaultSpareDir returns the same directory as the units do for their state, so that a timer and a cron job share it.
+func defaultSpareDir(path string) string {
+	path = absolutePath(path)
+	name := fmt.Sprintf("carbonio-check-%d-%s", os.Geteuid(), shortHash(path))
+
+	switch {
+	case os.Geteuid() != 0:
+		return filepath.Join("/dev/shm", name)
+	case strings.HasPrefix(path, "/var/lib/carbonio-check") && filepath.Dir(path) == "/var/lib":
+		return filepath.Join("/run", filepath.Base(path))
+	}
+	return filepath.Join("/run", name)
+}
+
+func absolutePath(path string) string {
+	absolute, _ := filepath.Abs(path) // It fails only if the current directory is gone.
+	return cmp.Or(absolute, path)
+}
+
+// shortHash returns a part of a file name that stands for the text.
+func shortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+
+func (d StateDir) subdir(name string) StateDir {
+	return StateDir{path: filepath.Join(d.path, name), spare: filepath.Join(d.spare, name)}
+}
+
+// hasSpare reports whether the spare directory exists. One that another user has put there does not count.
+func (d StateDir) hasSpare() bool { return machine.VerifyProtected(d.spare) == nil }
+
+func (d StateDir) makeSpare() error {
+	dir, err := safepath.MakeDir(d.spare)
+	if err != nil {
+		return err
+	}
+	dir.Close()
+	return machine.VerifyProtected(d.spare)
+}
+
+// dirs returns the directories to read, the newer one last.
+func (d StateDir) dirs() []string {
+	if d.hasSpare() {
+		return []string{d.path, d.spare}
+	}
+	return []string{d.path}
+}
+
+// dirOf returns the directory from which the named file is read.
+func (d StateDir) dirOf(name string) string {
+	if _, err := os.Lstat(filepath.Join(d.spare, name)); err == nil && d.hasSpare() {
+		return d.spare
+	}
+	return d.path
+}
+
+// writeStateFile replaces one of the small files of the state.
+func writeStateFile[T any](d StateDir, name string, content T) error {
+	err := statefile.Write(d.path, name, content)
+	if err != nil && (d.makeSpare() != nil || statefile.Write(d.spare, name, content) != nil) {
+		return fmt.Errorf("%s cannot be written: %w", name, err)
+	}
+
+	if err == nil && d.hasSpare() {
+		if err := os.Remove(filepath.Join(d.spare, name)); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// ReadDays is [history.ReadDays] for both directories.
+func (d StateDir) ReadDays(readInFull history.RunFilter) (runs []history.Run, damaged []string, err error) {
+	for _, dir := range d.dirs() {
+		moreRuns, moreDamaged, err := history.ReadDays(dir, readInFull)
+		if err != nil {
+			return nil, nil, err
+		}
+		runs, damaged = slices.Concat(runs, moreRuns), slices.Concat(damaged, moreDamaged)
+	}
+	return runs, damaged, nil
+}
+
+// ReadLatestSummary is [history.ReadLatestSummary] for both directories.
+func (d StateDir) ReadLatestSummary() (latest history.Run, damaged []string, err error) {
+	for _, dir := range d.dirs() {
+		run, moreDamaged, err := history.ReadLatestSummary(dir)
+		if err != nil {
+			return history.Run{}, nil, err
+		}
+
+		damaged = append(damaged, moreDamaged...)
+		if !run.Started.IsZero() && (run.IsFull() || !latest.IsFull()) {
+			latest = run
+		}
+	}
+	return latest, damaged, nil
+}
+
+// ReadLastRun returns the newest readable run, also while another process has the store open.
+func (d StateDir) ReadLastRun() (_ history.Run, found bool) {
+	for _, dir := range slices.Backward(d.dirs()) {
+		if runs, _, _ := history.ReadRuns(dir, func(newer, _ int) bool { return newer == 0 }); len(runs) > 0 {
+			return runs[len(runs)-1], true
+		}
+	}
+	return history.Run{}, false
+}
