@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"golang.org/x/sys/unix"
 )
 
@@ -106,9 +106,9 @@ func (t *tailBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// lastLine returns the last non-empty line as valid UTF-8, cut to maxStderrLineBytes.
+// lastLine returns the last non-empty line as valid UTF-8, without colour codes, and cut to maxStderrLineBytes.
 func (t *tailBuffer) lastLine() string {
-	text := bytes.TrimSpace(t.data)
-	line := bytes.TrimSpace(text[bytes.LastIndexByte(text, '\n')+1:])
-	return strings.ToValidUTF8(string(line[:min(len(line), maxStderrLineBytes)]), "")
+	text := strings.TrimSpace(ansi.Strip(strings.ToValidUTF8(string(t.data), "")))
+	line := strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
+	return strings.ToValidUTF8(line[:min(len(line), maxStderrLineBytes)], "")
 }

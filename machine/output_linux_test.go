@@ -27,3 +27,8 @@ func TestOutputIsWholeForALateReader(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "first last", string(text))
 }
+
+func TestLastLineHasNoColourCodes(t *testing.T) {
+	stderr := tailBuffer{data: []byte("first\n\x1b[31mlogin hun\x1b[1mter2 failed\n\x1b[0m\n")}
+	require.Equal(t, "login hunter2 failed", stderr.lastLine())
+}

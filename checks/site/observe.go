@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -68,6 +70,8 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 
 	program, args := entry.Command[0], entry.Command[1:]
 	output, err := host.Plugin(entry.User)(ctx, program, args...)
+	// Colour codes go first, because one could split a secret. An invalid byte would hide the code that follows it.
+	output = ansi.Strip(strings.ToValidUTF8(output, "\ufffd"))
 	output = redactPasswords(output, entry.Command)
 	outcome := parsePluginOutput(output)
 

@@ -87,3 +87,13 @@ func TestOrdinaryArgumentsAreRecorded(t *testing.T) {
 		assert.Equal(t, message, observeFailingCommand(t, strings.Fields(command), message, "").Message)
 	}
 }
+
+func TestColourCodesAreDroppedBeforeSecretsAreMasked(t *testing.T) {
+	stdout := "\x1b[1;31mcaf\xe9\x1b(B\x1b[m refused hun\x1b[4mter2\x1b[0m | a=1\x1b[0m\n\x1b[32m✓ größer\x1b[0m\n\x1b[0m"
+
+	outcome := observeFailingCommand(t, []string{"check", "--token", "hunter2"}, stdout, "")
+
+	assert.Equal(t, "caf\ufffd refused [redacted]", outcome.Message)
+	assert.Equal(t, "a=1", outcome.Performance)
+	assert.Equal(t, []string{"✓ größer"}, outcome.Details)
+}
