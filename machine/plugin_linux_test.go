@@ -46,8 +46,8 @@ func TestPluginRuns(t *testing.T) {
 
 func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 	for _, tt := range [][2]string{
-		{"chmod g+w bin/check", "/bin/check is writable by group or others; run chmod go-w /"},
-		{"mv bin/check 'a;b'; chmod g+w a?b; ln -s $PWD/a?b bin/check", "remove that permission with chmod go-w"},
+		{"chmod o+w bin/check", "/bin/check is writable by group or others; run chmod go-w /"},
+		{"mv bin/check 'a;b'; chmod o+w a?b; ln -s $PWD/a?b bin/check", "remove that permission with chmod go-w"},
 		{"chmod o+w,+t bin/check", "/bin/check is writable"},
 		{"chmod o+w bin", "/bin is writable"},
 		{"chmod o+w .", " is writable"},
@@ -152,12 +152,13 @@ func TestPluginIsFoundInProtectedDirectoryOfPath(t *testing.T) {
 
 func TestPluginNamesSkippedDirectoryOfPath(t *testing.T) {
 	reasons := map[string]string{
-		"chmod g+w bin":  "/bin is writable by group or others",
+		"chmod o+w bin":  "/bin is writable by group or others",
 		"chmod 1777 bin": "/bin is writable by group or others",
 		"mv bin safe; ln -s ../safe/bin open; ln -s open/bin": "/open is writable by group or others",
 	}
 	if os.Getuid() == 0 {
 		checkstest.SkipUnlessRoot(t)
+		reasons["chmod g+w bin"] = "/bin is writable by group or others"
 		reasons["chown nobody bin"] = "/bin belongs to another user, nobody"
 	}
 

@@ -10,9 +10,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 
+	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/searchpath"
 )
 
@@ -25,13 +28,15 @@ const (
 
 // VerifyProtected returns an error if an untrusted user could change the file, either by writing to it or by
 // replacing a directory or link on its path. The trusted users are root, the current user, and the users whose IDs
-// are given. The error says how to proceed.
+// are given. Unless the current user is root, that user's private group may write too. The error says how to proceed.
 func VerifyProtected(file string, trustedUIDs ...string) error {
+	privateGID := sync.OnceValue(findPrivateGID)
+
 	return visitPathElements(file, func(name string, info fs.FileInfo) error {
 		if owner := OwnerUID(info); !IsTrustedUser(owner, trustedUIDs...) {
 			return &untrustedOwnerError{cause: &searchpath.ExposedError{Path: name, Owner: usernameForUID(owner)}}
 		}
-		if isWritableByOthers(info.Mode()) {
+		if isWritableByOthers(name, info, privateGID) {
 			return writableByOthersError(name)
 		}
 		return nil
@@ -53,6 +58,10 @@ func SudoCallerUID() string { return os.Getenv("SUDO_UID") }
 // OwnerUID returns the ID of the user who owns a file of this machine.
 func OwnerUID(info fs.FileInfo) string {
 	return strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Uid), 10)
+}
+
+func ownerGID(info fs.FileInfo) string {
+	return strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Gid), 10)
 }
 
 // An untrustedOwnerError reports that a file, or a directory or link on its path, belongs to an untrusted user.
@@ -133,21 +142,32 @@ func (v lstatCallbackFS) Lstat(name string) (fs.FileInfo, error) {
 	return info, v.visit(path.Join("/", name), info)
 }
 
-// isWritableByOthers reports whether the mode lets users other than the owner change a file, or replace the files in a
-// directory.
-func isWritableByOthers(mode fs.FileMode) bool {
-	switch {
+// isWritableByOthers reports whether users other than the owner and the current user can change a file, or replace the
+// files in a directory.
+func isWritableByOthers(name string, info fs.FileInfo, privateGID func() string) bool {
+	switch mode := info.Mode(); {
 	case mode.Type() == fs.ModeSymlink:
 		// The permissions of a symbolic link have no effect.
 		return false
 	case mode.IsDir() && mode&fs.ModeSticky != 0:
 		// In a sticky directory such as /tmp, only the owner of an entry may replace it.
 		return false
+	case mode&0o002 != 0:
+		return true
+	case mode&0o020 != 0:
+		// The group's write bit is also set if an access control list (ACL) lets any further user write.
+		return ownerGID(info) != privateGID() || hasACL(name)
 	}
+	return false
+}
 
-	// This test of the write bits for group and others also works for a file with an access control list (ACL). If the
-	// ACL lets any further user write, the group's write bit is set.
-	return mode&0o022 != 0
+// findPrivateGID returns the ID of the group that has only the current user, or "". Ubuntu and RHEL give each user such
+// a group, and so often a umask of 002. Root has none here, because system programs may run with root's group.
+func findPrivateGID() string {
+	if os.Getuid() == 0 {
+		return ""
+	}
+	return localuser.PrivateGID(checks.Host{Files: os.DirFS("/")}, strconv.Itoa(os.Getuid()))
 }
 
 // usernameForUID returns the name of the user with the given ID, or the ID itself if the user has no name.

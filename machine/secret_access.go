@@ -7,8 +7,6 @@ import (
 	"os"
 	"os/user"
 	"slices"
-	"strconv"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -95,12 +93,11 @@ func (u accessingUser) canAccess(name string, info fs.FileInfo) bool {
 // permissions returns the permission bits that apply to the user, in the lowest three bits.
 func (u accessingUser) permissions(name string, info fs.FileInfo) fs.FileMode {
 	mode := info.Mode().Perm()
-	groupID := strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Gid), 10)
 
 	switch {
 	case OwnerUID(info) == u.uid:
 		return mode >> 6
-	case slices.Contains(u.groupIDs, groupID) && !hasACL(name):
+	case slices.Contains(u.groupIDs, ownerGID(info)) && !hasACL(name):
 		// The group bits are used only for a file without an ACL.
 		// With an ACL they hold the most that any entry grants, which may be more than the group has (acl(5)).
 		return mode >> 3

@@ -28,7 +28,7 @@ var siteCommandsSetting = &checks.Setting[[]Entry]{
 	Doc: "Custom checks to run. Each one is a Nagios plugin, or a script that uses the same exit statuses (0 pass, 1 warn, 2 fail, 3 " +
 		"unknown). Each entry needs a name, a command (a list, run without a shell), and the components (Ansible " +
 		"groups) or nodes to run on. The fields \"title\", \"reason\", \"remedy\", \"user\" and \"timeout\" (1m by default, " +
-		"at most 10m) are optional. A command is not run if the configuration file, the program or their directories are group-writable or world-writable.",
+		"at most 10m) are optional. A command is not run if another user may write to the configuration file, the program or their directories.",
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Check:   validateUniqueNames,
 	Sample: `- name: relay

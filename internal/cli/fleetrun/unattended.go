@@ -91,7 +91,7 @@ func verifyTree(path string, verified map[string]bool) error {
 		return err
 	}
 	// VerifyProtected accepts a sticky directory such as /tmp, but anyone can add group_vars there.
-	if info.Mode().Perm()&0o022 != 0 {
+	if searchpath.IsSharedDir(info) {
 		return &searchpath.ExposedError{Path: path}
 	}
 

@@ -17,7 +17,7 @@ func TestUnattendedRunRefusesWhatOthersCanChange(t *testing.T) {
 		"unrelated file":    {script: "chmod 666 other/vars.yml"},
 		"unused config":     {script: "touch fleet/ansible.cfg; chmod 666 home/.ansible.cfg"},
 		"missing inventory": {script: "rm fleet/inventory", want: "cannot read the inventory: .*fleet/inventory: no such file"},
-		"inventory":         {script: "chmod g+w fleet/inventory", want: "fleet/inventory is writable"},
+		"inventory":         {script: "chmod o+w fleet/inventory", want: "fleet/inventory is writable"},
 		"parent":            {script: "chmod 777 .", want: `\d is writable`},
 		"sticky directory":  {script: "chmod 1777 fleet", want: "fleet is writable"},
 		"variables":         {script: "chmod o+w fleet/group_vars/all/main.yml", want: "main.yml is writable"},

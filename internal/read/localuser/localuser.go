@@ -56,6 +56,30 @@ func Name(host checks.Host, uid string) string { return findName(host, usersPath
 // GroupName returns the name of the group with the given ID, or "" if there is none.
 func GroupName(host checks.Host, gid string) string { return findName(host, groupsPath, gid) }
 
+// PrivateGID returns the ID of the user's private group, or "" if there is none. That group has the user's name and no
+// other member, not even one whose primary group it is.
+func PrivateGID(host checks.Host, uid string) string {
+	name := Name(host, uid)
+	group := findEntry(host, groupsPath, nameField, name)
+	if group == nil {
+		return ""
+	}
+	gid := group[idField]
+
+	// Several entries may have the same ID.
+	for _, entry := range readEntries(host, groupsPath) {
+		if members := entry[membersField]; entry[idField] == gid && members != "" && members != name {
+			return ""
+		}
+	}
+	for _, entry := range readEntries(host, usersPath) {
+		if entry[primaryGroupField] == gid && entry[idField] != uid {
+			return ""
+		}
+	}
+	return gid
+}
+
 func findName(host checks.Host, file, id string) string {
 	if fields := findEntry(host, file, idField, id); fields != nil {
 		return fields[nameField]

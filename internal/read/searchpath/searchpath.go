@@ -63,11 +63,15 @@ func findSkipReason(dir string, info fs.FileInfo, verify func(dir string) error)
 		return exposed
 	}
 
-	// Nobody can replace another's file in a sticky directory such as /tmp, but anyone can add a program.
-	if err == nil && info.Mode().Perm()&0o022 != 0 {
+	if err == nil && IsSharedDir(info) {
 		return &ExposedError{Path: dir}
 	}
 	return err
+}
+
+// IsSharedDir reports whether a directory is like /tmp, where nobody can replace another's file, but others can add one.
+func IsSharedDir(info fs.FileInfo) bool {
+	return info.Mode()&fs.ModeSticky != 0 && info.Mode().Perm()&0o022 != 0
 }
 
 // FindProgram returns the first skipped directory that holds a file with the given name.
