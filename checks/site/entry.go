@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -79,8 +78,6 @@ func (e *Entry) validateCommand() error {
 		return errors.New("expected a command, such as [check_smtp, -H, relay.example.com]")
 	case strings.ContainsAny(e.Command[0], " \t\n="):
 		return errors.New("the command runs without a shell, so list the program first and separate the arguments with commas")
-	case strings.Contains(e.Command[0], "/") && !path.IsAbs(e.Command[0]):
-		return errors.New("expected a program name without a directory, or a full path on the node")
 	}
 	return nil
 }

@@ -108,7 +108,6 @@ func TestConfigSiteCommands(t *testing.T) {
 		"{name: b, command: [x -P hunter2], nodes: [a]}":       ":3: site: b: the command runs without a shell",
 		"{name: b, command: [PGPASSWORD=hunter2], nodes: [a]}": ":3: site: b: the command runs without a shell",
 		"{name: b, command: [x, {env: hunter2}], nodes: [a]}":  ":3: site.command: expected a single value",
-		"{name: b, command: [./x], nodes: [a]}":                "or a full path on the node",
 		"{name: b, command: [x, ~], nodes: [a]}":               "put quotes around",
 		"{name: b, command: [x], components: [mtaserver]}":     `:3: site: b: unknown component "mtaserver": did you mean mtaServers?`,
 		"{name: b, command: [x], components: [MTAs]}":          "expected one of kafka, ",

@@ -3,8 +3,10 @@ package config
 import (
 	"path/filepath"
 	"reflect"
+	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/site"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
@@ -63,6 +65,12 @@ func findPaths(setting any) []*string {
 		}
 	case *platform.CertificateFiles:
 		paths = append(paths, &value.Certificate, &value.Key, &value.Chain)
+	case *[]site.Entry:
+		for _, entry := range *value {
+			if strings.Contains(entry.Command[0], "/") { // A bare name is looked up in PATH.
+				paths = append(paths, &entry.Command[0])
+			}
+		}
 	}
 	return paths
 }

@@ -51,3 +51,19 @@ func TestRelativePathsOfSecrets(t *testing.T) {
 		})
 	}
 }
+
+func TestRelativeProgramOfCustomCheck(t *testing.T) {
+	for program, want := range map[string]string{
+		"./ci/check.sh":  "/srv/our repo/ci/check.sh",
+		"ci/check.sh":    "/srv/our repo/ci/check.sh",
+		"../check.sh":    "/srv/check.sh",
+		"/usr/bin/check": "/usr/bin/check",
+		"check_smtp":     "check_smtp",
+	} {
+		content := "site: [{name: a, command: [" + program + ", ./argument], nodes: [a]}]"
+
+		loaded, err := Parse(assembleSuite(t), []File{{Path: "/srv/our repo/a.yaml", Content: []byte(content)}})
+		require.NoError(t, err)
+		assert.Equal(t, []string{want, "./argument"}, CustomChecks(loaded.Settings)[0].Command)
+	}
+}
