@@ -159,10 +159,10 @@ func TestNotifyProtectsItsSecrets(t *testing.T) {
 	n.refuse("")
 
 	for url, want := range map[string]string{
-		"http://" + n.webhook.Listener.Addr().String() + "/": "starts with https://",
-		n.webhook.URL + "/%zz":                               "starts with https://",
-		n.webhook.URL + "/moved":                             "redirects",
-		"https://" + n.mailAddress + "/":                     "no valid HTTPS response",
+		"ftp://" + n.webhook.Listener.Addr().String() + "/": "starts with https://",
+		n.webhook.URL + "/%zz":                              "starts with https://",
+		n.webhook.URL + "/moved":                            "redirects",
+		"https://" + n.mailAddress + "/":                    "no valid HTTPS response",
 	} {
 		n.write("url", url+notifySecret)
 		output, _ := n.run(notifyTestArgs, 2, loginInbox, annInbox, bobInbox)

@@ -26,7 +26,7 @@ password: {file: /etc/carbonio-check/smtp-password}`,
 var webhookSetting = &checks.Setting[notify.Webhook]{
 	Key: notifySection + ".webhook",
 	Doc: "The chat webhook, in the form of Slack's, to which a run with --notify sends a summary of its changes. " +
-		"Its HTTPS URL is a secret, so it is read from a file.",
+		"Its URL is a secret, so it is read from a file. It needs HTTPS, unless the address is loopback or private.",
 	Check:  notify.Webhook.Validate,
 	Sample: "url: {file: /etc/carbonio-check/webhook-url}",
 }

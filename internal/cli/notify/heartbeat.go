@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 
 	"carbonio-check/internal/x/xslices"
@@ -79,9 +78,9 @@ func ping(ctx context.Context, readSecret SecretReader, source platform.SecretRe
 		return "", err
 	}
 
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, secretURL, http.NoBody)
-	if err != nil || request.URL.Scheme != "https" && request.URL.Scheme != "http" || request.URL.Hostname() == "" {
-		return "", fmt.Errorf("the first line of %s must be a URL that starts with https:// or http://", source)
+	request, err := newSecretRequest(ctx, http.MethodGet, secretURL, source, http.NoBody)
+	if err != nil {
+		return "", err
 	}
-	return requestSecretURL(request, source)
+	return requestSecretURL(newTransport(), request, source)
 }

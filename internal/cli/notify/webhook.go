@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"carbonio-check/platform"
@@ -42,11 +41,16 @@ func (w Webhook) post(ctx context.Context, readSecret SecretReader, message Mess
 		return err
 	}
 
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, secretURL, bytes.NewReader(body))
-	if err != nil || request.URL.Scheme != "https" || request.URL.Hostname() == "" {
-		return fmt.Errorf("the first line of %s must be a URL that starts with https://", w.URL)
+	request, err := newSecretRequest(ctx, http.MethodPost, secretURL, w.URL, bytes.NewReader(body))
+	if err != nil {
+		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	_, err = requestSecretURL(request, w.URL)
+
+	transport := newTransport()
+	if request.URL.Scheme == "http" { // The URL and the message must not cross the Internet in clear.
+		transport = newPrivateTransport()
+	}
+	_, err = requestSecretURL(transport, request, w.URL)
 	return err
 }
