@@ -66,6 +66,9 @@ type Module struct {
 	// UserNamesTargets is set if the administrator chooses the names of the targets, as for buckets. A report then shows
 	// even a name that is a plain word, which it would otherwise take for a label of ours.
 	UserNamesTargets bool
+	// HasUnstableText is set if the messages of one problem may differ from run to run, such as by a queue ID. Only its
+	// status then counts as a change. It is set automatically for a module from outside.
+	HasUnstableText bool
 	// NeedsMailService is set if users read the subject as "mail works". Reports then mark it as affected while the only
 	// mailstore, MTA or proxy is down, even if its own checks pass; see [Finding.AsWaivableOutage].
 	NeedsMailService bool

@@ -106,3 +106,35 @@ func TestExtraModulesChangeTheVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestExtraModuleWithAnotherTextHasTheSameProblem(t *testing.T) {
+	restoreGlobalsAfter(t)
+	root := newBrokenRoot(t)
+	newLocalHost = func(_ string, timeout time.Duration) (checks.Host, error) { return machine.Local(root, timeout) }
+	t.Chdir(t.TempDir())
+	t.Setenv("ARCHIVE_TOKEN", "plum-7Hq2-token")
+	require.NoError(t, os.WriteFile("config.yaml", []byte("archive_token: {env: ARCHIVE_TOKEN}\n"), 0o600))
+
+	run := func(status checks.Status, message string) string {
+		module := newCarelessModule()
+		module.Judge = func(scope checks.Scope, _ checks.Observations) ([]checks.Finding, []checks.Cluster) {
+			finding := module.Checks[0].Fail(checks.Inferred(scope.Self().Node), "archive", "%s", message).Got("%s", message)
+			finding.Status = status
+			return []checks.Finding{finding}, nil
+		}
+		suite, err := assembleWith([]*checks.Module{module})
+		require.NoError(t, err)
+
+		var output bytes.Buffer
+		cmd := newRootCommand(suite, "0.9.0+archive")
+		cmd.SetArgs(strings.Fields("archive -c config.yaml --phase preinstall --changes --state state"))
+		cmd.SetOut(&output)
+		cmd.SetErr(&output)
+		_ = cmd.ExecuteContext(t.Context()) // The error is only the exit status.
+		return output.String()
+	}
+
+	assert.Contains(t, run(checks.Warn, "read tcp 192.0.2.1:40112: reset"), "NEW: WARNINGS")
+	assert.Empty(t, run(checks.Warn, "read tcp 192.0.2.1:51873: reset"))
+	assert.Contains(t, run(checks.Fail, "read tcp 192.0.2.1:51873: reset"), "NEW: PROBLEMS")
+}

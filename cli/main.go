@@ -82,6 +82,11 @@ func assembleWith(extra []*checks.Module) (checks.Suite, error) {
 	if err != nil || len(extra) == 0 {
 		return suite, err
 	}
+
+	// Their messages may quote another program's error, in which a port or an ID differs each time.
+	for _, module := range extra {
+		module.HasUnstableText = true
+	}
 	return checks.Assemble(slices.Concat(suite.Modules(), extra)...)
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 )
 
 // fingerprintVersion identifies the wording from which fingerprints are computed. Raise it in a release that rewords
@@ -19,8 +20,17 @@ import (
 // tests in fixtures/released notice if that was forgotten. Results of release 0.3 have a fingerprint, but no version.
 const fingerprintVersion = 8
 
-// computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts.
-func computeFingerprint(finding checks.Finding) string {
+// anyTextFingerprint is the fingerprint of a problem that stays the same whatever its text says. It is stored in the
+// result, so that it also applies to a report from a file.
+const anyTextFingerprint = "0000000000000000"
+
+// computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts. The module may be nil.
+func computeFingerprint(finding checks.Finding, module *checks.Module) string {
+	// A warning about a waiver has our own words, whichever check it names.
+	if module != nil && module.HasUnstableText && !finding.Marks.Has(mark.AboutWaiver) {
+		return anyTextFingerprint
+	}
+
 	digest := sha256.New()
 	fmt.Fprintln(digest, cmp.Or(finding.Marks.PlainMessage(), finding.Message.WithoutAmounts()))
 	for _, name := range slices.Sorted(maps.Keys(finding.Evidence)) {
@@ -31,13 +41,13 @@ func computeFingerprint(finding checks.Finding) string {
 
 // hasChangedSince reports whether the message or evidence differs from the earlier result, ignoring measured amounts,
 // so that a disk that keeps filling is still the same problem. It returns false if the earlier result has no
-// fingerprint.
+// fingerprint, or the text does not count.
 //
 // If another release worded the earlier result, the texts cannot be compared, but the names of the platform's nodes in
 // them can.
 func (r Result) hasChangedSince(earlier Result, nodes nodeNameSet) bool {
 	switch {
-	case earlier.Fingerprint == "":
+	case earlier.Fingerprint == "", r.Fingerprint == anyTextFingerprint:
 		return false
 	case earlier.FingerprintVersion != r.FingerprintVersion:
 		return r.hasSpreadSince(earlier, nodes)

@@ -203,7 +203,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	if result.hasProblemStatus() {
-		result.Fingerprint = computeFingerprint(finding)
+		result.Fingerprint = computeFingerprint(finding, module)
 		result.FingerprintVersion = fingerprintVersion
 		result.Pattern = similar.PatternOf(&finding)
 		result.messageForm = finding.Message.WithoutValues()

@@ -13,7 +13,6 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
-	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -129,10 +128,10 @@ func judgeCommand(result commandResult) checks.Finding {
 
 	finding := judgeExitStatus(result, outcome)
 	if len(outcome.Details) > 0 {
-		finding = finding.WithEvidence("output", "%s", multiline.Amount(multiline.Join(outcome.Details)))
+		finding = finding.WithEvidence("output", "%s", multiline.Join(outcome.Details))
 	}
 	if outcome.Performance != "" {
-		finding = finding.WithEvidence("data", "%s", checks.Amount(outcome.Performance))
+		finding = finding.WithEvidence("data", "%s", outcome.Performance)
 	}
 	return finding
 }
@@ -142,7 +141,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 	exited := checks.Textf("the command %s of the custom check \"%s\" exited with status %s", result.Target.Ask.Program, name, strconv.Itoa(outcome.Status))
 
 	summary := outcome.summaryLine()
-	message := markNumbersAndDates(summary)
+	message := checks.Textf("%s", summary)
 	if summary == "" {
 		message = checks.Textf("%s and printed no message", exited)
 	}
@@ -158,7 +157,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 		return commandCheck.Unknown(result, name, "%s", message)
 	}
 	return commandCheck.Unknown(result, name,
-		"%s instead of 0, 1, 2 or 3 (\"%s\")", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
+		"%s instead of 0, 1, 2 or 3 (\"%s\")", exited, cmp.Or(outcome.Stderr, summary, "no message"))
 }
 
 // summaryLine returns the most informative line of a plugin's output. If the plugin printed a usage message or nothing
@@ -171,25 +170,6 @@ func (o commandData) summaryLine() string {
 		return cmp.Or(o.Stderr, o.Message)
 	}
 	return o.Message
-}
-
-// numberOrDatePattern matches a number with its optional unit, a weekday, or a month.
-// It does not match a digit inside a word, as in "mta2".
-var numberOrDatePattern = lazyregexp.New(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
-	`|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
-
-// markNumbersAndDates returns a plugin's message with its numbers and dates marked as checks.Amount, which the
-// comparison of runs ignores. A finding then does not count as changed when only a timing or a date differs from the
-// last run.
-func markNumbersAndDates(message string) checks.Text {
-	var parts []checks.Text
-	done := 0
-	for _, match := range numberOrDatePattern.FindAllStringIndex(message, -1) {
-		start, end := match[0], match[1]
-		parts = append(parts, checks.Textf("%s%s", message[done:start], checks.Amount(message[start:end])))
-		done = end
-	}
-	return checks.JoinTexts(append(parts, checks.Textf("%s", message[done:])), "")
 }
 
 // addConfiguredTexts returns the finding with the title, reason and remedy of its entry.

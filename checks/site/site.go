@@ -17,6 +17,7 @@ var Module = &checks.Module{
 	Name:             custom.Subject,
 	Topic:            "a custom command",
 	UserNamesTargets: true,
+	HasUnstableText:  true,
 	Checks:           []*checks.Check{commandCheck},
 	Settings:         []checks.AnySetting{siteCommandsSetting},
 	Judge:            judge,

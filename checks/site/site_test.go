@@ -48,20 +48,7 @@ func FuzzParse(f *testing.F) {
 		r := parsePluginOutput(output)
 		assert.True(t, utf8.ValidString(r.Message+r.Performance))
 		assert.NotContains(t, r.Message+r.Performance, "\n")
-		assert.Equal(t, r.Message, markNumbersAndDates(r.Message).String())
 	})
-}
-
-func TestOnlyChangesBeyondAmountsCount(t *testing.T) {
-	for nights, news := range map[[2]string]bool{
-		{"SMTP WARNING - 0.004 sec. response time", "SMTP WARNING - 12.130 sec. response time"}: false,
-		{"no dump on Thu Dec 31 23:59:01 2026", "no dump on Fri Jan 1 00:00:07 2027"}:           false,
-		{"offset -0.5s, 1 GB for 2 days", "offset 2e-05s, 980 MB for 1 day"}:                    false,
-		{"port 25: Connection refused", "port 25: No route to host"}:                            true,
-		{"relay1 is down", "relay2 is down"}:                                                    true,
-	} {
-		assert.Equal(t, news, markNumbersAndDates(nights[0]).WithoutAmounts() != markNumbersAndDates(nights[1]).WithoutAmounts(), nights)
-	}
 }
 
 func TestWithoutPasswords(t *testing.T) {
