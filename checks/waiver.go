@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/platform"
 )
 
@@ -58,6 +59,8 @@ type Waiver struct {
 	Until   Date   `json:"until" yaml:"until"`
 	// Line is the waiver's line number in the configuration file.
 	Line int `json:"-" yaml:"-"`
+	// WrittenCheck is the check as the configuration file names it. For a custom check, that may be "site.NAME".
+	WrittenCheck string `json:"-" yaml:"-"`
 }
 
 // UnmarshalYAML decodes a waiver, and returns an error if the waiver is incomplete. The error needs no line number,
@@ -69,7 +72,16 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	}
 
 	w.Line = node.Line
+	w.WrittenCheck = w.Check
 	w.Check, w.Target = TranslateOldCheckName(w.Check, w.Target)
+
+	if custom.IsID(w.Check) {
+		name := custom.NameOf(w.Check)
+		if !matchesWaiverPattern(w.Target, name) {
+			return fmt.Errorf("a waiver for %s has no target; to limit it to one node, use the key vantage", w.Check)
+		}
+		w.Check, w.Target = custom.CheckID, name
+	}
 
 	_, targetErr := path.Match(w.Target, "")
 	_, vantageErr := path.Match(w.Vantage, "")

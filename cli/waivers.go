@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/waivers"
+	"carbonio-check/runner"
 )
 
 func newWaiversCommand(suite checks.Suite) *cobra.Command {
@@ -55,6 +56,9 @@ func listWaivers(env app.Env, configPaths []string) error {
 
 	loaded, err := config.Load(env.Suite, configPaths...)
 	if err != nil {
+		return err
+	}
+	if err := loaded.ValidateCustomIDs(runner.Selection{}); err != nil {
 		return err
 	}
 	env.Warn(loaded.Notes...)

@@ -56,7 +56,7 @@ var commandCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "a custom check does not pass", Repair: "the custom check passes again"},
 	Why: "This custom check tests something that your platform depends on, such as a mail relay or " +
 		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
-		"target. To run, skip or explain only one, name it as site.NAME. Running a command as another user requires root.",
+		"target. To run, skip, waive or explain only one, name it as site.NAME. Running a command as another user requires root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
 	Remedy:  checks.Fixf("Run the command manually to see its full output. The command is defined in the \"site\" section of the configuration."),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},

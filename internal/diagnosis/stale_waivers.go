@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
@@ -53,6 +54,10 @@ func (d *diagnosis) staleWaiverWarning(waiver checks.Waiver, isMatched bool) (ch
 // isWaivedCheckFullyJudged reports whether the waiver's check was judged on every node that the waiver applies to,
 // with no unknown finding. Only then does the lack of a matching finding prove that the waiver is not needed.
 func (d *diagnosis) isWaivedCheckFullyJudged(waiver checks.Waiver) bool {
+	if name := custom.NameIn(waiver.Check, waiver.Target); name != "" && !d.Scope.IsSelected(custom.ID(name)) {
+		return false
+	}
+
 	isVantage := map[string]bool{}
 	for _, vantage := range d.Scope.Vantages {
 		isVantage[vantage.Node] = true

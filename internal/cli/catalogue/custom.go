@@ -62,7 +62,7 @@ func writeCustomExplanation(w io.Writer, entry site.Entry) {
 	writeLabelledText(w, "runs", WrapText(runs, explanationWidth))
 	writeLabelledText(w, "fix", terminal.SanitizeText(entry.Remedy))
 	writeLabelledText(w, "applies", WrapText("on "+describeNodesOf(entry), explanationWidth))
-	writeLabelledText(w, "waiver", "check: "+custom.CheckID+", target: "+entry.Name)
+	writeLabelledText(w, "waiver", "check: "+custom.ID(entry.Name))
 }
 
 func describeNodesOf(entry site.Entry) string {

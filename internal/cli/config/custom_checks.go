@@ -21,12 +21,13 @@ func CustomChecks(settings checks.Settings) []site.Entry {
 	return entries
 }
 
-// ValidateCustomIDs returns an error if the selection or the setting skip names a custom check that is not configured.
+// ValidateCustomIDs returns an error if the selection, the setting skip or a waiver names a custom check that is not configured.
 func (c Config) ValidateCustomIDs(selection runner.Selection) error {
 	known := xslices.Map(CustomChecks(c.Settings), func(entry site.Entry) string { return custom.ID(entry.Name) })
 	skipped := xslices.Map(skipSetting.Value(c.Scope()), func(entry skipEntry) string { return entry.Check })
+	waived := xslices.Map(checks.Waivers.Value(c.Scope()), func(waiver checks.Waiver) string { return waiver.WrittenCheck })
 
-	for _, id := range slices.Concat(selection.RequestedNames(), selection.SkippedNames(), skipped) {
+	for _, id := range slices.Concat(selection.RequestedNames(), selection.SkippedNames(), skipped, waived) {
 		if !custom.IsID(id) || slices.Contains(known, id) {
 			continue
 		}

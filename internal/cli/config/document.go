@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/custom"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -128,9 +127,6 @@ func (d document) resolveCheckNames(value any, line int) (any, error) {
 
 func (d document) validateCheckID(id string) error {
 	checkIDs := xslices.Map(d.schema.suite.Checks(), func(check *checks.Check) string { return check.ID })
-	if name := strings.TrimPrefix(id, custom.Subject+"."); custom.IsID(id) {
-		return fmt.Errorf("an unknown check %q; for a custom check, write check: %s and target: %s", id, custom.CheckID, name)
-	}
 	if !slices.Contains(checkIDs, id) {
 		return fmt.Errorf("an unknown check %q%s", id, didYouMean(id, checkIDs))
 	}

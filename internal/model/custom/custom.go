@@ -1,7 +1,7 @@
 // Package custom names the administrator's own checks, which the setting "site" lists.
 //
 // All of them are targets of the one check [CheckID], because a suite is assembled before any configuration is read, and
-// because waivers and JUnit names rely on that. On the command line, each also has an ID of its own, such as "site.relay".
+// because JUnit names rely on that. On the command line, in skip and in waivers, each has an ID of its own, such as "site.relay".
 package custom
 
 import (
@@ -29,6 +29,9 @@ func IsValidName(name string) bool { return namePattern.MatchString(name) }
 
 // ID returns the ID of the custom check with the given name.
 func ID(name string) string { return Subject + "." + name }
+
+// NameOf returns the name in the ID of a custom check.
+func NameOf(id string) string { return strings.TrimPrefix(id, Subject+".") }
 
 // IsID reports whether id can be that of one custom check. Only the configuration tells whether that check exists.
 func IsID(id string) bool {
