@@ -60,7 +60,6 @@ install: build ## install below DESTDIR and PREFIX; an existing configuration is
 	umask 022 && '$(abspath $(BIN))' completion bash > $(SHARE)/bash-completion/completions/carbonio-check
 	umask 022 && '$(abspath $(BIN))' completion zsh > $(SHARE)/zsh/site-functions/_carbonio-check
 	umask 022 && '$(abspath $(BIN))' completion fish > $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
-	install -D -m 0755 -t $(SHARE)/carbonio-check packaging/mail-report
 	install -D -m 0644 -t $(SHARE)/carbonio-check/monitoring $(filter-out %.test.yml,$(wildcard packaging/monitoring/*))
 	install -D -m 0644 -t $(SHARE)/doc/carbonio-check docs/configuration.sample.yaml
 	for file in $(MANUAL); do install -D -m 0644 $$file $(SHARE)/doc/carbonio-check/$$file || exit 1; done
