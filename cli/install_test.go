@@ -70,11 +70,6 @@ func TestOutagesServiceHasTheDailySandbox(t *testing.T) {
 	assert.Equal(t, sharedLines("carbonio-check.service"), sharedLines("carbonio-check-outages.service"))
 }
 
-func TestInitialConfigurationExtendsTheInstalledOne(t *testing.T) {
-	assert.Contains(t, readFile(t, repositoryRoot, "packaging/initial-config.yaml"), readFile(t, repositoryRoot, "packaging/config.yaml"),
-		"rpm -e would save a file that nobody has edited")
-}
-
 func TestChangelogStartsWithThisVersion(t *testing.T) {
 	_, rest, _ := strings.Cut(readFile(t, repositoryRoot, "CHANGELOG.md"), "\n## ")
 	newest, _, _ := strings.Cut(rest, "\n")

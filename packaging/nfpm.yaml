@@ -16,7 +16,7 @@ changelog: dist/root/changelog.yaml
 contents:
   - {src: dist/root/usr, dst: /usr, type: tree} # With "tree", the rpm owns the directories that are not the system's.
   # postinstall creates the configuration from this file.
-  - {src: packaging/initial-config.yaml, dst: /usr/share/carbonio-check/initial-config.yaml, file_info: {mode: 0644}}
+  - {src: packaging/config.yaml, dst: /usr/share/carbonio-check/config.yaml, file_info: {mode: 0644}}
   - {dst: /etc/carbonio-check, type: dir, packager: deb}
   # rpm owns a ghost, but never writes it. Without the file's entry, an upgrade from 0.5.0 or earlier would remove the
   # configuration. The directory (040000) is a ghost because rpm would otherwise reset a mode that protects passwords.

@@ -1,5 +1,0 @@
-# The configuration of carbonio-check.service. Every setting is optional.
-# See carbonio-check.yaml(5) and /usr/share/doc/carbonio-check/configuration.sample.yaml.
-
-# This file also applies to runs without -c.
-use_by_default: true
