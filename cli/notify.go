@@ -46,7 +46,7 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 	}
 
 	// A mistake in any section would stop the scheduled run, so it fails the test too.
-	loaded, err := config.Load(env.Suite, configPaths...)
+	loaded, err := config.LoadForRun(env.Suite, configPaths...)
 	if err != nil {
 		return err
 	}

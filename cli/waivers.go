@@ -10,7 +10,6 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/waivers"
-	"carbonio-check/runner"
 )
 
 func newWaiversCommand(suite checks.Suite) *cobra.Command {
@@ -54,11 +53,8 @@ func listWaivers(env app.Env, configPaths []string) error {
 		return errors.New("specify the configuration file that contains the waivers with -c FILE")
 	}
 
-	loaded, err := config.Load(env.Suite, configPaths...)
+	loaded, err := config.LoadForRun(env.Suite, configPaths...)
 	if err != nil {
-		return err
-	}
-	if err := loaded.ValidateCustomIDs(runner.Selection{}); err != nil {
 		return err
 	}
 	env.Warn(loaded.Notes...)

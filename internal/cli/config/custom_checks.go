@@ -21,6 +21,16 @@ func CustomChecks(settings checks.Settings) []site.Entry {
 	return entries
 }
 
+// LoadForRun is like [Load], but also returns the errors that would stop any run of checks. Saved observations can be judged
+// with a waiver whose custom check is configured elsewhere.
+func LoadForRun(suite checks.Suite, paths ...string) (Config, error) {
+	loaded, err := Load(suite, paths...)
+	if err != nil {
+		return Config{}, err
+	}
+	return loaded, loaded.ValidateCustomIDs(runner.Selection{})
+}
+
 // ValidateCustomIDs returns an error if the selection, the setting skip or a waiver names a custom check that is not configured.
 func (c Config) ValidateCustomIDs(selection runner.Selection) error {
 	known := xslices.Map(CustomChecks(c.Settings), func(entry site.Entry) string { return custom.ID(entry.Name) })

@@ -23,7 +23,7 @@ func identifyConfig(paths []string) string {
 // loadConfig returns the section "notify". With an error in the configuration, it has only the channels that last loaded.
 func (n notifier) loadConfig() (config.Notify, error) {
 	section, sectionErr := config.LoadNotify(n.env.Suite, n.job.ConfigPaths)
-	_, loadErr := config.Load(n.env.Suite, n.job.ConfigPaths...)
+	_, loadErr := config.LoadForRun(n.env.Suite, n.job.ConfigPaths...)
 	err := cmp.Or(n.job.ConfigErr, loadErr, sectionErr)
 	if err == nil {
 		return section, nil

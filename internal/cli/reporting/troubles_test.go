@@ -29,6 +29,7 @@ func TestAnyErrorInTheConfigurationGivesOneAlertAndOneOK(t *testing.T) {
 		"its syntax":         func(s *site) { s.configure(mailOnlyConfig + "maintenance:\n- reason: kernel: reboot\n") },
 		"the section's name": func(s *site) { s.configure(strings.Replace(mailOnlyConfig, "notify:", "notfy:", 1)) },
 		"a recipient":        func(s *site) { s.configure(strings.Replace(mailOnlyConfig, "ann@", "ann", 1)) },
+		"a custom check":     func(s *site) { s.configure(strings.Replace(mailOnlyConfig, "system.cpu", "site.none", 1)) },
 		"a missing file":     func(s *site) { require.NoError(s.t, os.Remove(s.configPath())) },
 		"an unsafe file":     func(s *site) { s.configErr = config.ErrUnsafeSystemFile },
 	} {
