@@ -66,7 +66,7 @@ run inside this process, so the demo contacts no other machine.`,
 		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default: the newest, or with --upgrade the one before it")
 	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
 	help.GroupFlags(flags, "Simulation")
-	addReportFlags(cmd, suite, &opts.report)
+	addReportFlags(cmd, &opts.report)
 	opts.report.StateDir = ""
 	flags.Lookup("state").Usage += ". There is no default, because the runs are simulated"
 	addDebugFlag(cmd)

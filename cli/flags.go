@@ -110,10 +110,8 @@ func addServersFlags(flags *pflag.FlagSet, opts *observe.Options) {
 	help.GroupFlags(flags, selectionFlagGroup)
 }
 
-// addReportFlags adds the flags of a command that writes a report. cmd.RunE must be set.
-func addReportFlags(cmd *cobra.Command, suite checks.Suite, opts *reporting.Options) {
-	addJUnitFallback(cmd, suite, opts)
-
+// addReportFlags adds the flags of a command that writes a report.
+func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 

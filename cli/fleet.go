@@ -67,7 +67,7 @@ are still checked.`,
 	flags.BoolVar(&opts.Unattended, "unattended", false,
 		"For a timer: refuse an inventory that other users can change, and log in only to nodes with known SSH host keys")
 	help.GroupFlags(flags, fleetFlagGroup)
-	addReportFlags(cmd, suite, &reportOpts)
+	addReportFlags(cmd, &reportOpts)
 	addNotifyFlag(cmd, &reportOpts)
 	addDebugFlag(cmd)
 	help.SetCommonFlags(cmd, "inventory", "config", "output", "verbose", "brief", "listen", "changes")

@@ -69,7 +69,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	addDeadlineFlag(cmd, &opts.deadline)
 	addDebugFlag(cmd)
 	help.GroupFlags(cmd.Flags(), "Evaluation")
-	addReportFlags(cmd, suite, &opts.report)
+	addReportFlags(cmd, &opts.report)
 	help.SetCommonFlags(cmd, "config", "output", "verbose", "brief")
 	return cmd
 }

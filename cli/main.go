@@ -1,7 +1,8 @@
 // Package cli is the command line of carbonio-check. A program with checks of its own calls [Main] with its modules.
 //
 // Each command has a file with its name, flags and help text; root.go is the command without a name, flags.go has the
-// flags that several commands share, help.go lays out the help, and usage_errors.go words the mistakes in a command line.
+// flags that several commands share, help.go lays out the help, usage_errors.go words the mistakes in a command line,
+// and ending.go ends a command that has no report.
 // The commands pass their flags as plain options to the packages below internal/cli, where app has an overview.
 package cli
 
@@ -12,18 +13,15 @@ import (
 	"log"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
 	"carbonio-check/internal/cli/debuglog"
 	"carbonio-check/machine"
-	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 	"carbonio-check/subjects"
 )
@@ -65,13 +63,15 @@ func runCommandLine(args []string, version string, extra []*checks.Module) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 
-	if err := root.ExecuteContext(ctx); err != nil {
-		return handleCommandError(err, args)
-	}
+	end := prepareEnding(args, stdout)
+	cmd, err := root.ExecuteContextC(ctx)
 
 	// EPIPE is not an error, because it only means that a reader such as head has read enough.
-	if stdout.Err != nil && !errors.Is(stdout.Err, syscall.EPIPE) {
-		return printError(fmt.Errorf("cannot write the output: %w", stdout.Err))
+	if err == nil && stdout.Err != nil && !errors.Is(stdout.Err, syscall.EPIPE) {
+		err = fmt.Errorf("cannot write the output: %w", stdout.Err)
+	}
+	if err != nil {
+		return end.finish(cmd, suite, err)
 	}
 	return int(app.ExitOK)
 }
@@ -88,38 +88,6 @@ func assembleWith(extra []*checks.Module) (checks.Suite, error) {
 		module.HasUnstableText = true
 	}
 	return checks.Assemble(slices.Concat(suite.Modules(), extra)...)
-}
-
-// handleCommandError prints the error of a command, unless it is only an exit status, and returns the exit status.
-func handleCommandError(err error, args []string) int {
-	if status, ok := errors.AsType[app.ExitStatus](err); ok {
-		return int(status)
-	}
-
-	// This program's usual exit status for "could not run" is 2, which Nagios would read as CRITICAL.
-	if requestsNagiosOutput(args) {
-		fmt.Println(report.NagiosErrorLine(err))
-		return report.NagiosUnknown
-	}
-	return printError(err)
-}
-
-// printError writes err to standard error and returns the exit status of a command that could not run.
-func printError(err error) int {
-	fmt.Fprintf(os.Stderr, "carbonio-check: %s\n", terminal.SanitizeText(err.Error()))
-	return int(app.ExitCannotRun)
-}
-
-// requestsNagiosOutput reports whether the command line has --output nagios, even if the rest of it is invalid.
-func requestsNagiosOutput(args []string) bool {
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	flags.ParseErrorsAllowlist.UnknownFlags = true
-	outputs := flags.StringArrayP("output", "o", nil, "")
-
-	// A parse error is ignored, because the flags before the invalid argument are still set.
-	_ = flags.Parse(args)
-	return slices.ContainsFunc(*outputs, func(format string) bool { return strings.EqualFold(format, "nagios") })
 }
 
 // newCommandEnv returns the environment in which cmd runs. If --debug was given, it also installs the debug log.

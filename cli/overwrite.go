@@ -5,6 +5,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -24,20 +25,31 @@ var inputFlagNames = []string{"config", "inventory", "password-file", "ca-file",
 // rejectOutputOverInput returns a usage error if an output of cmd is one of its inputs, also under another name.
 // inputArgs are those of its arguments that name files. Call it once --config holds the files that apply.
 func rejectOutputOverInput(cmd *cobra.Command, suite checks.Suite, inputArgs ...string) error {
-	// The configuration and the inventory are read only if a file is at stake.
-	inputs := sync.OnceValue(func() []os.FileInfo { return statInputs(slices.Concat(inputArgs, listInputs(cmd, suite))) })
+	isInput := newInputMatcher(func() []string {
+		return slices.Concat(inputArgs, listInputs(suite, func(name string) []string { return listFlagValues(cmd, name) }))
+	})
 
 	for _, output := range listOutputs(cmd) {
-		replaced, err := os.Stat(output)
-		if err != nil || !replaced.Mode().IsRegular() {
-			continue
-		}
-
-		if slices.ContainsFunc(inputs(), func(input os.FileInfo) bool { return os.SameFile(input, replaced) }) {
+		if replaced, err := os.Stat(output); err == nil && replaced.Mode().IsRegular() && isInput(output) {
 			return app.UsageError{Err: fmt.Errorf("%s is an input of this run, so choose another file for the output", output)}
 		}
 	}
 	return nil
+}
+
+// newInputMatcher returns a function that reports whether a path names one of the inputs, which need not exist.
+// It calls listPaths only when a file is at stake, because that reads the configuration and the inventory.
+func newInputMatcher(listPaths func() []string) func(path string) bool {
+	paths := sync.OnceValue(listPaths)
+	files := sync.OnceValue(func() []os.FileInfo { return statInputs(paths()) })
+
+	return func(path string) bool {
+		file, err := os.Stat(path)
+		if err != nil {
+			return slices.ContainsFunc(paths(), func(input string) bool { return filepath.Clean(input) == filepath.Clean(path) })
+		}
+		return slices.ContainsFunc(files(), func(input os.FileInfo) bool { return os.SameFile(input, file) })
+	}
 }
 
 // statInputs returns the files that exist at the paths. The path "-" is standard input.
@@ -68,23 +80,45 @@ func listOutputs(cmd *cobra.Command) []string {
 
 // listInputs returns the files that the flags name, and those that the configuration and the inventory bring with them.
 // It ignores the errors in these files, because the run reports them.
-func listInputs(cmd *cobra.Command, suite checks.Suite) []string {
+func listInputs(suite checks.Suite, valuesOf func(flagName string) []string) []string {
 	var paths []string
 	for _, name := range inputFlagNames {
-		paths = append(paths, listFlagValues(cmd, name)...)
+		paths = append(paths, valuesOf(name)...)
 	}
 
-	if loaded, err := config.Load(suite, listFlagValues(cmd, "config")...); err == nil {
+	if loaded, err := config.Load(suite, valuesOf("config")...); err == nil {
 		paths = append(paths, loaded.NamedFiles()...)
 	}
 
-	if sources := listFlagValues(cmd, "inventory"); len(sources) > 0 {
+	if sources := valuesOf("inventory"); len(sources) > 0 {
 		if inventory, err := platform.ReadInventory(sources...); err == nil {
 			varsFiles := xslices.Map(inventory.Beside, func(vars platform.VarsFile) string { return vars.File })
 			paths = slices.Concat(paths, []string{inventory.File}, inventory.Others, varsFiles)
 		}
 	}
 	return paths
+}
+
+// listPossibleInputs is [listInputs] for a command line that may be mistyped. Any word but an output may then be meant as
+// an input, and the parser may not have reached the flags that name one.
+func listPossibleInputs(cmd *cobra.Command, suite checks.Suite, args []string) []string {
+	paths := listInputs(suite, func(name string) []string {
+		if flag := cmd.Flags().Lookup(name); flag != nil {
+			if typed := findFlagValues(args, name, flag.Shorthand); len(typed) > 0 {
+				return typed
+			}
+		}
+		return listFlagValues(cmd, name)
+	})
+
+	for i, word := range args {
+		if flag, value, hasValue := strings.Cut(word, "="); hasValue && strings.HasPrefix(flag, "--") && flag != "--bundle" {
+			paths = append(paths, value)
+		} else if i == 0 || args[i-1] != "--bundle" {
+			paths = append(paths, word)
+		}
+	}
+	return append(paths, systemConfigPath)
 }
 
 // listFlagValues is [listValues] for a flag that cmd may lack.

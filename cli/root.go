@@ -88,7 +88,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 		"Retry failed checks until they pass, for at most `DURATION`")
 	help.GroupFlags(root.Flags(), timingFlagGroup)
 	addS3CheckFlags(root, &opts.probes.Bucket)
-	addReportFlags(root, suite, &opts.report)
+	addReportFlags(root, &opts.report)
 	addNotifyFlag(root, &opts.report)
 	addDebugFlag(root)
 	root.Flags().Bool("version", false, "Print the version")

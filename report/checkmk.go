@@ -11,8 +11,13 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
-const checkmkCacheLifetime = 24 * time.Hour
+const (
+	// checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
+	checkmkCacheLifetime = 24 * time.Hour
+
+	checkmkHeader         = "<<<local:sep(0)>>>\n"
+	checkmkVerdictService = "Carbonio"
+)
 
 // WriteCheckmk writes the report as "local checks" for the monitoring system Checkmk. The output can go into the
 // Checkmk agent's spool directory, or be printed by a script in the agent's directory "local". It defines one Checkmk
@@ -24,12 +29,11 @@ const checkmkCacheLifetime = 24 * time.Hour
 func WriteCheckmk(w io.Writer, report Report) error {
 	var output strings.Builder
 	writeService := func(state int, name, text string) {
-		fmt.Fprintf(&output, "cached(%d,%.0f) %d %q - %s\n",
-			report.Run.endTime().Unix(), checkmkCacheLifetime.Seconds(), state, name, escapeMonitorText(text))
+		output.WriteString(formatCheckmkService(report.Run, state, name, text))
 	}
 
-	output.WriteString("<<<local:sep(0)>>>\n")
-	writeService(report.NagiosExitCode(), "Carbonio", describeVerdictForMonitor(report))
+	output.WriteString(checkmkHeader)
+	writeService(report.NagiosExitCode(), checkmkVerdictService, describeVerdictForMonitor(report))
 
 	// Which services a run of only some checks knows about depends on what it finds, so such a run writes none.
 	if len(report.Run.Asked) == 0 {
@@ -46,6 +50,10 @@ func WriteCheckmk(w io.Writer, report Report) error {
 
 	_, err := io.WriteString(w, output.String())
 	return err
+}
+
+func formatCheckmkService(run RunInfo, state int, name, text string) string {
+	return fmt.Sprintf("cached(%d,%.0f) %d %q - %s\n", run.endTime().Unix(), checkmkCacheLifetime.Seconds(), state, name, escapeMonitorText(text))
 }
 
 // checkmkState returns the state of a Checkmk service whose worst result has the given status.

@@ -39,7 +39,10 @@ func WriteJSON(w io.Writer, report Report) error {
 		Findings []jsonResult  `json:"findings"`
 		Subjects []jsonSubject `json:"subjects,omitempty"`
 	}{report, findings, subjects}
+	return writeIndentedJSON(w, document)
+}
 
+func writeIndentedJSON(w io.Writer, document any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false) // People read this output, and <, > and & are harmless in JSON.
 	encoder.SetIndent("", "  ")

@@ -67,10 +67,10 @@ type (
 // junitPlatformSuiteName is the name and hostname of the test suite for findings that belong to no node.
 const junitPlatformSuiteName = "platform"
 
-// These name the test case that exists only if a run has checked nothing. CI servers show skipped tests as green.
+// These name the test case that exists only if no check shows why a run has not passed. CI servers show skipped tests as green.
 const (
-	junitNothingCheckedClass = "carbonio.run"
-	junitNothingCheckedName  = "run.checked"
+	junitRunClass = "carbonio.run"
+	junitRunName  = "run.checked"
 )
 
 // WriteJUnit writes the report as JUnit XML, with one test suite for each node.
@@ -84,14 +84,6 @@ const (
 // than the pass. Both names have been released, and must stay.
 func WriteJUnit(w io.Writer, report Report) error {
 	return newJUnitReport(report).write(w)
-}
-
-// WriteJUnitNotRun writes JUnit XML with one error, for a run that has ended without a report.
-// It leaves out the reason, which may quote a file or Ansible. CI servers mask secrets in their logs, but not in files.
-func WriteJUnitNotRun(w io.Writer, run RunInfo) error {
-	suite := newJUnitSuite(run, checks.Vantage{})
-	suite.add(newUncheckedCase(junitNothingCheckedName, "nothing was checked: the run could not start or finish; the reason is in the job's log"))
-	return sumJUnitSuites(run, suite).write(w)
 }
 
 func (r junitReport) write(w io.Writer) error {
@@ -146,11 +138,11 @@ func newJUnitReport(report Report) junitReport {
 
 	if hasCheckedNothing(report) {
 		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newUncheckedCase(junitNothingCheckedName, "nothing was checked: "+explainNothingChecked(report)))
+		suitesByNode[""].add(newRunErrorCase(junitRunName, "nothing was checked: "+explainNothingChecked(report)))
 	}
 	for _, subject := range report.unchecked {
 		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newUncheckedCase(checkid.SubjectOf(subject.Check)+".checked", subject.Name+" was not checked: "+subject.Reason))
+		suitesByNode[""].add(newRunErrorCase(checkid.SubjectOf(subject.Check)+".checked", subject.Name+" was not checked: "+subject.Reason))
 	}
 
 	for _, suite := range suites {
@@ -188,13 +180,13 @@ func hasCheckedNothing(report Report) bool {
 	return report.Verdict == runner.VerdictNothingChecked
 }
 
-// newUncheckedCase returns the error for a run or a subject that has only skips, which a CI server would show as green.
-func newUncheckedCase(name, message string) junitCase {
+// newRunErrorCase returns a test case with an error that belongs to no check, such as a subject that has only skips.
+func newRunErrorCase(name, message string) junitCase {
 	return junitCase{
-		Class: junitNothingCheckedClass,
+		Class: junitRunClass,
 		Name:  name,
 		Time:  formatJUnitSeconds(0),
-		Error: &junitOutcomeElement{Type: junitNothingCheckedName, Message: message, junitText: newJUnitText(message)},
+		Error: &junitOutcomeElement{Type: junitRunName, Message: message, junitText: newJUnitText(message)},
 	}
 }
 

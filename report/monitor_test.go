@@ -1,7 +1,6 @@
 package report
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -62,7 +61,7 @@ func TestMonitorsGetWholeLines(t *testing.T) {
 	require.Less(t, len(nagios), 4096)
 	require.True(t, utf8.ValidString(nagios))
 	require.Contains(t, nagios, " | causes=3;;0 ")
-	require.Less(t, len(NagiosErrorLine(errors.New(strings.Repeat("x|", 4000)))), 4096)
+	require.Less(t, len(renderNotRun(t, NotRun.WriteNagios, strings.Repeat("x|", 4000))), 4096)
 
 	checkmk := render(t, WriteCheckmk, fixture.report(Options{}))
 	checkmk, found := strings.CutPrefix(checkmk, "<<<local:sep(0)>>>\n")

@@ -10,7 +10,6 @@ import (
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/report/terminal"
 )
 
 const (
@@ -73,11 +72,6 @@ func formatServicePerformanceData(services []serviceResult) string {
 		fmt.Fprintf(&text, " %s=%d", label, slices.Index(userservice.States, service.State))
 	}
 	return text.String()
-}
-
-// NagiosErrorLine returns the status line for an error that prevented the run.
-func NagiosErrorLine(err error) string {
-	return "UNKNOWN - " + escapeMonitorText(terminal.SanitizeLine(err.Error()))
 }
 
 // NagiosExitCode returns the exit code for a run as a Nagios plugin.

@@ -22,7 +22,7 @@ const maxPrometheusSamples = 1000
 // It writes no timestamps, because the collector would reject the whole file.
 func WritePrometheus(w io.Writer, report Report) error {
 	var output prometheusWriter
-	output.writeRunMetrics(report)
+	output.writeRunMetrics(report.Run, report.ExitCode())
 	output.writeFindingCounts(report.Summary)
 	output.writeOutageCounts(report.overview())
 	output.writeServiceStates(report.Services)
@@ -42,8 +42,7 @@ func (w *prometheusWriter) declareGauge(name, help string) {
 	fmt.Fprintf(w, "# HELP carbonio_check_%s %s\n# TYPE carbonio_check_%s gauge\n", name, help, name)
 }
 
-func (w *prometheusWriter) writeRunMetrics(report Report) {
-	run := report.Run
+func (w *prometheusWriter) writeRunMetrics(run RunInfo, exitStatus int) {
 	if run.Simulated {
 		fmt.Fprintln(w, "#", simulatedCaveat)
 	}
@@ -59,7 +58,7 @@ func (w *prometheusWriter) writeRunMetrics(report Report) {
 
 	w.declareGauge("exit_status",
 		"The exit status of the last run: 0 nothing failed, 1 something failed, 3 something is unknown.")
-	fmt.Fprintf(w, "carbonio_check_exit_status %d\n", report.ExitCode())
+	fmt.Fprintf(w, "carbonio_check_exit_status %d\n", exitStatus)
 }
 
 func (w *prometheusWriter) writeFindingCounts(summary Summary) {

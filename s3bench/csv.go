@@ -3,6 +3,7 @@ package s3bench
 import (
 	"encoding/csv"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -24,6 +25,15 @@ func WriteCSV(w io.Writer, result Result) error {
 
 	writer.Flush()
 	return writer.Error()
+}
+
+// WriteCSVWithoutResult writes one row that has only the column "ended", with the message.
+func WriteCSVWithoutResult(w io.Writer, message string) error {
+	header := csvHeader()
+	row := make([]string, len(header))
+	row[slices.Index(header, "ended")] = escapeSpreadsheetFormula(message)
+
+	return csv.NewWriter(w).WriteAll([][]string{header, row})
 }
 
 // csvHeader returns the column names of the CSV report.

@@ -50,6 +50,20 @@ tests:
               summary: the custom check relay failed on mta1
               description: "To see the problem and its fix, run: carbonio-check site.relay"
 
+  - name: a run cannot start, and the next one can
+    interval: 1m
+    input_series:
+      - {series: 'carbonio_check_status{check="all", instance="svc1"}', values: "_ 3 stale"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CarbonioCheckUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning, check: all, instance: svc1}
+            exp_annotations:
+              summary: all has an unknown result on svc1
+              description: "To see the reason, run: carbonio-check all"
+      - {eval_time: 2m, alertname: CarbonioCheckUnknown}
+
   - name: it no longer runs
     interval: 1h
     input_series:

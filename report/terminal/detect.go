@@ -28,14 +28,20 @@ const DefaultWidth = 80
 type ErrorTrackingFile struct {
 	*os.File
 	Err error
+	// IsUsed is set once anything has been written.
+	IsUsed bool
 }
 
 // Write writes to the file, and stores the error in Err if it is the first.
 func (f *ErrorTrackingFile) Write(data []byte) (int, error) {
 	n, err := f.File.Write(data)
 	f.Err = cmp.Or(f.Err, err)
+	f.IsUsed = f.IsUsed || len(data) > 0
 	return n, err
 }
+
+// WriteString is like Write. It hides the method of the file, which would track nothing.
+func (f *ErrorTrackingFile) WriteString(text string) (int, error) { return f.Write([]byte(text)) }
 
 // underlyingFile returns the file to which w writes, if it writes directly to one.
 func underlyingFile(w io.Writer) (*os.File, bool) {

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/platform/text"
@@ -86,6 +87,10 @@ func loadComparedFile(env app.Env, file string, opts records.ReadOptions) (compa
 			return comparedFile{}, fmt.Errorf("%s: %w", file, runner.DescribeJSONError(cmp.Or(errors.Unwrap(err), err)))
 		}
 		return comparedFile{report: stored}, nil
+
+	case path.Dir(report.NotRunSchema):
+		return comparedFile{}, fmt.Errorf("%s holds no report, because carbonio-check could not run; "+
+			"if the file had a report before, that is now %[1]s%s", file, output.PreviousSuffix)
 
 	case path.Dir(runner.Schema):
 		return judgeObservations(env, file, opts)

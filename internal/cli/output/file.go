@@ -47,13 +47,19 @@ func openFile(path string, worldReadable bool) (*outputFile, error) {
 var errCannotWrite = errors.New("cannot write")
 
 func cannotWriteError(path string, err error) error {
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		err = pathErr.Err
-	}
+	err = withoutPath(err)
 	if errors.Is(err, unix.ENXIO) {
 		err = errors.New("no process is reading from it")
 	}
 	return fmt.Errorf("--output: %w %s: %w", errCannotWrite, path, err)
+}
+
+// withoutPath returns the cause of an error that names a path, for a message that names the path as it was typed.
+func withoutPath(err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return pathErr.Err
+	}
+	return err
 }
 
 // open opens a temporary file that will later replace the output. If the output exists and is not a regular file, it

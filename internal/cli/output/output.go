@@ -3,7 +3,7 @@
 // All destinations are opened before the run, so that a wrong path is reported at once and not after minutes of
 // work. A regular file is replaced atomically: the result goes to a temporary file, which is renamed when it is
 // complete. Start reading at [Open]; file.go has the rules for devices and permissions, and package safepath the one
-// for links.
+// for links. not_run.go replaces the outputs of a run that has no result.
 package output
 
 import (
@@ -80,9 +80,7 @@ func (d *Destinations[R]) addStdout(format Format[R], stdout io.Writer) error {
 }
 
 func (d *Destinations[R]) addFile(format Format[R], path string) error {
-	// The node exporter runs as another user and must read the metrics, which contain only numbers.
-	worldReadable := format.Name == "prometheus"
-	file, err := openFile(path, worldReadable)
+	file, err := openFile(path, isWorldReadable(format.Name))
 	if err != nil {
 		return err
 	}
@@ -103,6 +101,10 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 	})
 	return nil
 }
+
+// isWorldReadable reports whether everybody may read the files of the named format. The node exporter runs as another
+// user and must read the metrics, which contain no messages of checks.
+func isWorldReadable(formatName string) bool { return formatName == "prometheus" }
 
 // SetVerbose makes the formats for terminals show everything, without summaries.
 func (d *Destinations[R]) SetVerbose() {
