@@ -76,10 +76,10 @@ run inside this process, so the demo contacts no other machine.`,
 // checkDemoPlatform starts the simulated platform, probes it from all of its nodes, and writes the report.
 func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error {
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.timeout)); err != nil {
-		return app.UsageError{Err: err}
+		return err
 	}
 	if opts.report.ShowsChanges() && opts.report.StateDir == "" {
-		return app.UsageError{Err: errNoStateForSimulation}
+		return errNoStateForSimulation
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)
 	if err != nil {
@@ -90,7 +90,7 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 	opts.platform.Installed = opts.platform.Installed || opts.platform.Upgrade
 	if opts.release != "" {
 		if opts.platform.Release, err = demo.ParseRelease(opts.release); err != nil {
-			return app.UsageError{Err: fmt.Errorf("--release: %w", err)}
+			return fmt.Errorf("--release: %w", err)
 		}
 	}
 

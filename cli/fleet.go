@@ -82,13 +82,13 @@ func checkFleet(
 	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string, configErr error,
 ) error {
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
-		return app.UsageError{Err: err}
+		return err
 	}
 	if len(opts.Probes.Roles) > 0 {
-		return app.UsageError{Err: errors.New("--role describes one node, so fleet needs an inventory to know the roles")}
+		return errors.New("--role describes one node, so fleet needs an inventory to know the roles")
 	}
 	if reportOpts.HasFormat("script") {
-		return app.UsageError{Err: report.ErrSeveralNodes}
+		return report.ErrSeveralNodes
 	}
 	reportOpts.IsFleet = true
 

@@ -81,7 +81,7 @@ const judgeMemoryLimit = 900 << 20
 // judgeFiles judges the observation files at paths together, and writes the report.
 func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []string) error {
 	if err := cmp.Or(opts.report.Validate(), observe.ValidateTimeLimits(opts.deadline)); err != nil {
-		return app.UsageError{Err: err}
+		return err
 	}
 	publisher, err := reporting.NewPublisher(env, opts.report)
 	if err != nil {
@@ -110,7 +110,7 @@ func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []str
 			return err
 		}
 		if record.Run.Simulated && opts.report.ShowsChanges() && !opts.hasOwnState {
-			return app.UsageError{Err: errNoStateForSimulation}
+			return errNoStateForSimulation
 		}
 		return publisher.Publish(result, record.Nodes())
 

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -22,7 +21,7 @@ import (
 // inputFlagNames are the flags that name a file to read.
 var inputFlagNames = []string{"config", "inventory", "password-file", "ca-file", "access-key-file", "secret-key-file"}
 
-// rejectOutputOverInput returns a usage error if an output of cmd is one of its inputs, also under another name.
+// rejectOutputOverInput returns an error if an output of cmd is one of its inputs, also under another name.
 // inputArgs are those of its arguments that name files. Call it once --config holds the files that apply.
 func rejectOutputOverInput(cmd *cobra.Command, suite checks.Suite, inputArgs ...string) error {
 	isInput := newInputMatcher(func() []string {
@@ -31,7 +30,7 @@ func rejectOutputOverInput(cmd *cobra.Command, suite checks.Suite, inputArgs ...
 
 	for _, output := range listOutputs(cmd) {
 		if replaced, err := os.Stat(output); err == nil && replaced.Mode().IsRegular() && isInput(output) {
-			return app.UsageError{Err: fmt.Errorf("%s is an input of this run, so choose another file for the output", output)}
+			return fmt.Errorf("%s is an input of this run, so choose another file for the output", output)
 		}
 	}
 	return nil

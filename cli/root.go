@@ -143,7 +143,7 @@ func (o rootOptions) allowsLazyGuards(selection runner.Selection) bool {
 // configErr is that of [newConfiguredEnv].
 func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string, configErr error) error {
 	if err := opts.validate(); err != nil {
-		return app.UsageError{Err: err}
+		return err
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 	opts.report.Invocation.Servers = strings.Join(opts.probes.Servers, ",")

@@ -21,10 +21,3 @@ const (
 )
 
 func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
-
-// A UsageError is an error in the flags of a command that writes a report. Such a command leaves its outputs as they are.
-type UsageError struct{ Err error }
-
-func (e UsageError) Error() string { return e.Err.Error() }
-
-func (e UsageError) Unwrap() error { return e.Err }

@@ -7,7 +7,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/s3"
-	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/bucketflags"
 	"carbonio-check/internal/probe/s3host"
 	"carbonio-check/platform"
@@ -23,11 +22,11 @@ func (o Options) validateBucketFlags(selection runner.Selection) error {
 	// The checks without a setting test Carbonio's own buckets.
 	usesBucket := func(check *checks.Check) bool { return check.Wants != nil && selection.IsRequested(check.ID) }
 	if o.Bucket != (bucketflags.Flags{}) && !slices.ContainsFunc(s3.Module.Checks, usesBucket) {
-		return app.UsageError{Err: errUnusedBucketFlags}
+		return errUnusedBucketFlags
 	}
 
 	if err := o.Bucket.Validate(); err != nil {
-		return app.UsageError{Err: err}
+		return err
 	}
 	return nil
 }

@@ -82,10 +82,10 @@ func (o Options) readLogin(ctx context.Context, selection runner.Selection) (typ
 
 	caFile := o.Bucket.CAFile
 	if servers.Cluster == remote.Kafka && (o.Login.isGiven() || caFile != "") {
-		return typedLogin{}, app.UsageError{Err: errKafkaLogin}
+		return typedLogin{}, errKafkaLogin
 	}
 	if o.Login.User != "" && o.Login.PasswordFile == "" {
-		return typedLogin{}, app.UsageError{Err: errNoPasswordFile}
+		return typedLogin{}, errNoPasswordFile
 	}
 
 	login := typedLogin{cluster: servers.Cluster, user: o.Login.User, source: platform.SecretRef{File: o.Login.PasswordFile}}

@@ -43,15 +43,12 @@ func openFile(path string, worldReadable bool) (*outputFile, error) {
 	return file, nil
 }
 
-// errCannotWrite tells a problem of the file system from a mistake in the flag.
-var errCannotWrite = errors.New("cannot write")
-
 func cannotWriteError(path string, err error) error {
 	err = withoutPath(err)
 	if errors.Is(err, unix.ENXIO) {
 		err = errors.New("no process is reading from it")
 	}
-	return fmt.Errorf("--output: %w %s: %w", errCannotWrite, path, err)
+	return fmt.Errorf("--output: cannot write %s: %w", path, err)
 }
 
 // withoutPath returns the cause of an error that names a path, for a message that names the path as it was typed.

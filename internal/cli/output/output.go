@@ -18,7 +18,6 @@ import (
 
 	"golang.org/x/term"
 
-	"carbonio-check/internal/cli/app"
 	"carbonio-check/report/terminal"
 )
 
@@ -45,9 +44,6 @@ func Open[R any](formats []Format[R], specs []string, stdout io.Writer) (*Destin
 	for _, spec := range specs {
 		if err := destinations.add(formats, spec, stdout); err != nil {
 			destinations.Close()
-			if !errors.Is(err, errCannotWrite) {
-				err = app.UsageError{Err: err}
-			}
 			return nil, err
 		}
 	}
