@@ -131,8 +131,8 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
 		fmt.Sprintf("List every passed result. By default, the terminal merges similar results, "+
 			"and the other formats summarize a check that has more than %d", checks.MaxListedFindings))
-	flags.BoolVar(&opts.ApplicableOnly, "applicable-only", false,
-		"Leave the checks of another phase, role or system out of the JUnit report, instead of listing them as skipped")
+	flags.BoolVar(&opts.ApplicableOnly, "applicable-only", true,
+		"Leave the checks that do not apply out of the JUnit report. With --applicable-only=false, they are skipped tests")
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,

@@ -82,8 +82,35 @@ const (
 // CI servers identify a test by its suite, class and name. These follow from the check and the target, and not from the
 // status. But many checks pass for a whole node and fail for a part of it, such as a unit, so the failure is another test
 // than the pass. Both names have been released, and must stay.
+//
+// The document has a failure or an error exactly if the report's exit code is not 0.
 func WriteJUnit(w io.Writer, report Report) error {
-	return newJUnitReport(report).write(w)
+	return newJUnitReport(report, junitGate{exitCode: report.ExitCode()}).write(w)
+}
+
+// WriteJUnitOfChanges is like [WriteJUnit] for a run whose exit code is that of [ExitCodeForChanges].
+// A problem that is not new is a skipped test.
+func WriteJUnitOfChanges(w io.Writer, report Report, changes []Change) error {
+	gate := junitGate{exitCode: ExitCodeForChanges(changes), newProblems: map[string]bool{}}
+	for i, change := range changes {
+		if ExitCodeForChanges(changes[i:i+1]) != exitOK {
+			gate.newProblems[change.Key()] = true
+		}
+	}
+	return newJUnitReport(report, gate).write(w)
+}
+
+// A junitGate holds the exit code of a run, and what has decided it.
+type junitGate struct {
+	exitCode int
+	// newProblems holds the keys of the results that fail the run. It is nil if every problem does.
+	newProblems map[string]bool
+}
+
+// tolerates reports whether the run passes despite the problems of the test case and their consequences.
+func (g junitGate) tolerates(testCase *testCaseResults) bool {
+	isNew := func(result *Result) bool { return g.newProblems[result.Key()] }
+	return g.newProblems != nil && !slices.ContainsFunc(testCase.results, isNew) && !slices.ContainsFunc(testCase.consequences, isNew)
 }
 
 func (r junitReport) write(w io.Writer) error {
@@ -101,7 +128,7 @@ func (r junitReport) write(w io.Writer) error {
 	return err
 }
 
-func newJUnitReport(report Report) junitReport {
+func newJUnitReport(report Report, gate junitGate) junitReport {
 	var suites []*junitSuite
 	suitesByNode := map[string]*junitSuite{}
 	ensureSuite := func(vantage checks.Vantage) {
@@ -119,7 +146,9 @@ func newJUnitReport(report Report) junitReport {
 	if report.options.ApplicableOnly {
 		total := len(testCases)
 		testCases = slices.DeleteFunc(testCases, (*testCaseResults).isNotApplicable)
-		notes = append(notes, "--applicable-only has left out "+english.Count(total-len(testCases), "test")+" of another phase, role or system")
+		if count := total - len(testCases); count > 0 {
+			notes = append(notes, "--applicable-only=false adds "+english.Count(count, "skipped test")+" for another phase, role or system, or for an inventory")
+		}
 	}
 
 	for _, testCase := range testCases {
@@ -133,16 +162,21 @@ func newJUnitReport(report Report) junitReport {
 			node = ""
 			ensureSuite(checks.Vantage{})
 		}
-		suitesByNode[node].add(testCase.toJUnit(report.options))
+
+		element := testCase.toJUnit(report.options)
+		if gate.tolerates(testCase) {
+			element = element.asSkipped("known from an earlier run: ")
+		}
+		suitesByNode[node].add(element)
 	}
 
-	if hasCheckedNothing(report) {
+	isRed := slices.ContainsFunc(suites, func(suite *junitSuite) bool { return suite.Failures+suite.Errors > 0 })
+	for _, element := range listRunErrorCases(report, !isRed && gate.exitCode != exitOK) {
+		if gate.exitCode == exitOK {
+			element = element.asSkipped("")
+		}
 		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newRunErrorCase(junitRunName, "nothing was checked: "+explainNothingChecked(report)))
-	}
-	for _, subject := range report.unchecked {
-		ensureSuite(checks.Vantage{})
-		suitesByNode[""].add(newRunErrorCase(checkid.SubjectOf(subject.Check)+".checked", subject.Name+" was not checked: "+subject.Reason))
+		suitesByNode[""].add(element)
 	}
 
 	for _, suite := range suites {
@@ -151,6 +185,35 @@ func newJUnitReport(report Report) junitReport {
 	}
 	slices.SortStableFunc(suites, func(a, b *junitSuite) int { return cmp.Compare(a.rank(), b.rank()) })
 	return sumJUnitSuites(report.Run, suites...)
+}
+
+// listRunErrorCases returns the errors that belong to no check. If needsError is set, it returns at least one, as for a
+// run that was interrupted after its checks had passed.
+func listRunErrorCases(report Report, needsError bool) []junitCase {
+	var cases []junitCase
+	if hasCheckedNothing(report) {
+		cases = append(cases, newRunErrorCase(junitRunName, "nothing was checked: "+explainNothingChecked(report)))
+	}
+	for _, subject := range report.unchecked {
+		cases = append(cases, newRunErrorCase(checkid.SubjectOf(subject.Check)+".checked", subject.Name+" was not checked: "+subject.Reason))
+	}
+
+	if len(cases) > 0 || !needsError {
+		return cases
+	}
+	if report.Run.Interrupted {
+		return []junitCase{newRunErrorCase(junitRunName, "the run was interrupted")}
+	}
+	return []junitCase{newRunErrorCase(junitRunName, "the run has not passed: "+verdictHeadline(report)+": "+explainCounts(report))}
+}
+
+// asSkipped returns the test case with its failure or error, if any, turned into a skip whose message has the prefix.
+func (c junitCase) asSkipped(prefix string) junitCase {
+	if problem := cmp.Or(c.Failure, c.Error); problem != nil {
+		c.Failure, c.Error = nil, nil
+		c.Skipped = &junitOutcomeElement{Type: problem.Type, Message: prefix + problem.Message, junitText: problem.junitText}
+	}
+	return c
 }
 
 // rank puts failures first, and then errors, because some viewers keep the order of the file.

@@ -112,7 +112,7 @@ func caseOutcomeOf(result *Result) caseOutcome {
 	return caseUnknown
 }
 
-// isNotApplicable reports whether the check is for another phase, role or system on every node.
+// isNotApplicable reports whether the check applies on no node.
 func (c *testCaseResults) isNotApplicable() bool {
 	return xslices.All(c.results, func(result *Result) bool { return result.isNotApplicable && caseOutcomeOf(result) == caseInapplicable })
 }

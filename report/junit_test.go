@@ -269,3 +269,30 @@ func TestJUnitHasTheLinesBelowTheVerdict(t *testing.T) {
 		})
 	}
 }
+
+func TestJUnitOfARunThatHasNotPassedIsRed(t *testing.T) {
+	fixture := scenario{run: newRun("svc1")}
+	fixture.add(newFinding(checks.Pass, "dns.forward", "", "fine"))
+
+	partial := fixture.report(Options{})
+	partial.Verdict = runner.VerdictUndetermined
+	require.Equal(t, 1, checkJUnit(t, partial).Errors)
+
+	fixture.run.Interrupted = true
+	require.Contains(t, render(t, WriteJUnit, fixture.report(Options{})), `<error type="run.checked" message="the run was interrupted"`)
+}
+
+func TestJUnitOfChangesFailsOnlyWhatIsNew(t *testing.T) {
+	fixture := scenario{run: newRun("svc1")}
+	fixture.add(newFinding(checks.Fail, "dns.old", "", "old"), newFinding(checks.Unknown, "dns.unseen", "", "unseen"))
+	known := fixture.report(Options{}).KnownProblems()
+
+	fixture.add(newFinding(checks.Fail, "dns.new", "", "new"))
+	current := fixture.report(Options{})
+
+	var document strings.Builder
+	require.NoError(t, WriteJUnitOfChanges(&document, current, Compare(known, current)))
+	require.Contains(t, document.String(), `failures="1" errors="0" skipped="2"`)
+	require.Contains(t, document.String(), `<failure type="dns.new"`)
+	require.Contains(t, document.String(), `<skipped type="dns.old" message="known from an earlier run: old"`)
+}

@@ -56,7 +56,7 @@ type Options struct {
 	ListsEveryPass bool
 	// ShowsOnlyProblems keeps the facts, the passes and the reminders off the terminal.
 	ShowsOnlyProblems bool
-	// ApplicableOnly keeps the checks of another phase, role or system out of the JUnit format.
+	// ApplicableOnly keeps the checks that do not apply out of the JUnit format.
 	ApplicableOnly bool
 	// WritesPlaybook is set if the playbook is among the outputs, so that the report recommends no script.
 	WritesPlaybook bool

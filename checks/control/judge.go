@@ -135,7 +135,7 @@ func collectControllerResults(scope checks.Scope, observations checks.Observatio
 // skip returns the finding of a check that needs a control node with an inventory.
 func (m controllerResult) skip(check *checks.Check) checks.Finding {
 	finding := check.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))
-	if m.skipReason == notControlNodeMessage {
+	if m.skipReason == "" || m.skipReason == notControlNodeMessage {
 		return pernode.NotApplicable(finding)
 	}
 	return finding

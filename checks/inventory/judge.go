@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/groupnames"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -17,7 +18,7 @@ import (
 // It returns no findings unless at least one node has probe data.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	if scope.Topology.Inventory == nil {
-		return skipChecks(catalogue, checks.Unobserved(""), "", "no inventory was given (-i)"), nil
+		return xslices.Map(skipChecks(catalogue, checks.Unobserved(""), "", "no inventory was given (-i)"), pernode.NotApplicable), nil
 	}
 
 	results := slices.Collect(secretFilesProbe.Results(observations))

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -20,8 +21,8 @@ import (
 func (p platformState) judgeRestartOrder() checks.Finding {
 	topology := p.scope.Topology
 	if !topology.IsMembershipKnown() {
-		return restartOrderCheck.Skip(p.provenance, platformTarget,
-			"an inventory (-i) is needed to determine which nodes share a component")
+		return pernode.NotApplicable(restartOrderCheck.Skip(p.provenance, platformTarget,
+			"an inventory (-i) is needed to determine which nodes share a component"))
 	}
 	if len(p.services.describeUncheckedNodes()) > 0 {
 		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be determined because some clusters could not be checked")

@@ -77,7 +77,7 @@ func (nodes servicesByNode) judgeNodePackages(scope checks.Scope, result package
 		return []checks.Finding{packagesCheck.Pass(result, node, "%s has the packages for all its components", node)}
 	case scope.Topology.Inventory == nil:
 		return []checks.Finding{
-			packagesCheck.Skip(result, node, "the expected components of %s are unknown because no inventory was given (-i)", node),
+			pernode.NotApplicable(packagesCheck.Skip(result, node, "the expected components of %s are unknown because no inventory was given (-i)", node)),
 		}
 	}
 	return []checks.Finding{packagesCheck.Pass(result, node, "the packages on %s match its components in the inventory", node)}

@@ -30,6 +30,8 @@ func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
 		switch format.Name {
 		case changesFormat:
 			formats[i].Render = p.renderChanges
+		case "junit":
+			formats[i].Render = p.renderJUnit
 		case "html":
 			formats[i].Render = p.renderHTMLWithHistory
 		}

@@ -50,7 +50,7 @@ type Options struct {
 	// EveryPass makes the report list each passing result. If EveryPass is false, a check with many passing results
 	// shows only their number.
 	EveryPass bool
-	// ApplicableOnly keeps the checks of another phase, role or system out of the JUnit format.
+	// ApplicableOnly keeps the checks that do not apply out of the JUnit format.
 	ApplicableOnly bool
 	// Verbose shows everything on the terminal, without summaries.
 	Verbose bool

@@ -115,7 +115,7 @@ func (p *Publisher) exitCode(result report.Report) int {
 	switch {
 	case p.opts.isNagiosPlugin():
 		return result.NagiosExitCode()
-	case p.opts.FailOn == FailOnNew && p.comparison.isValid && !result.Run.Interrupted:
+	case p.failsOnlyOnNew(result):
 		return report.ExitCodeForChanges(p.comparison.changes)
 	}
 	return result.ExitCode()

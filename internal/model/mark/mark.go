@@ -19,7 +19,8 @@ type Fault struct {
 type Trait string
 
 const (
-	// NotApplicable marks a skip whose check is for another phase, role or system. Nothing is left open by it.
+	// NotApplicable marks a skip whose check is for another phase, role or system, or for an inventory that the run
+	// does not have. Nothing is left open by it.
 	NotApplicable Trait = "not applicable"
 	// LacksSetting marks a skip whose check wants a setting that the user has not given.
 	LacksSetting Trait = "lacks a setting"
