@@ -71,3 +71,24 @@ func TestTheReportOfAnotherRunStays(t *testing.T) {
 		assert.Equal(t, newer, string(content), name)
 	}
 }
+
+func TestAnotherUsersLinkDoesNotLeadToRootsReport(t *testing.T) {
+	const earlier = `{"schema": "carbonio-check/report/v2"}`
+	link := filepath.Join(simulateSudo(t), "link.json")
+
+	// The user can read the report, but not replace it.
+	dir := t.TempDir()
+	require.NoError(t, os.Chmod(filepath.Dir(dir), 0o755))
+	require.NoError(t, os.Chmod(dir, 0o755))
+	target := filepath.Join(dir, "report.json")
+	require.NoError(t, os.WriteFile(target, []byte(earlier), 0o644))
+	require.NoError(t, os.Symlink(target, link))
+	require.NoError(t, os.Lchown(link, sudoCaller.uid, sudoCaller.gid))
+
+	err := Watch("json", link).ReplaceWith(report.NotRun{}, isNoInput)
+	require.ErrorContains(t, err, "still holds the report of an earlier run")
+
+	content, err := os.ReadFile(target)
+	require.NoError(t, err)
+	assert.Equal(t, earlier, string(content))
+}
