@@ -53,7 +53,7 @@ func TestANodeThatIsGoneIsToldOnce(t *testing.T) {
 
 		changes := changesOfLast(whole, between, shrunk)
 		assert.Equal(t, []string{"video is gone from /etc/hosts"}, xslices.Map(changes, func(c report.Change) string { return c.Reason }), name)
-		assert.Zero(t, report.ExitCodeForChanges(changes), name)
+		assert.Zero(t, report.Report{}.ExitCodeForChanges(changes), name)
 	}
 
 	assert.Empty(t, changesOfLast(whole, shrunk, shrunk))

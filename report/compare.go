@@ -401,17 +401,20 @@ func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, 
 	return ChangeUnchecked, node + " sent no data"
 }
 
-// ExitCodeForChanges returns the exit code for a run in which only new problems count:
-// 1 if there is a new failure, else 3 if something has become unknown, else 0.
-func ExitCodeForChanges(changes []Change) int {
-	code := exitOK
-	for _, change := range changes {
-		switch {
-		case change.Kind == ChangeNew && change.Status == checks.Fail:
-			return exitFailed
-		case change.Kind == ChangeNew && change.Status == checks.Unknown:
-			code = exitUndetermined
-		}
+// ExitCodeForChanges returns the exit code for a run in which only new problems count: 1 if there is a new failure, else 3
+// if something has become unknown, else 0. It is also 3 if all checks or a named subject have no result, which no later
+// run would call a change.
+func (r Report) ExitCodeForChanges(changes []Change) int {
+	switch {
+	case slices.ContainsFunc(changes, func(change Change) bool { return change.failsGate() && change.Status == checks.Fail }):
+		return exitFailed
+	case slices.ContainsFunc(changes, Change.failsGate), hasCheckedNothing(r), len(r.unchecked) > 0:
+		return exitUndetermined
 	}
-	return code
+	return exitOK
+}
+
+// failsGate reports whether the change is a new failure or unknown result.
+func (c Change) failsGate() bool {
+	return c.Kind == ChangeNew && (c.Status == checks.Fail || c.Status == checks.Unknown)
 }

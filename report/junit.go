@@ -88,12 +88,12 @@ func WriteJUnit(w io.Writer, report Report) error {
 	return newJUnitReport(report, junitGate{exitCode: report.ExitCode()}).write(w)
 }
 
-// WriteJUnitOfChanges is like [WriteJUnit] for a run whose exit code is that of [ExitCodeForChanges].
+// WriteJUnitOfChanges is like [WriteJUnit] for a run whose exit code is that of [Report.ExitCodeForChanges].
 // A problem that is not new is a skipped test.
 func WriteJUnitOfChanges(w io.Writer, report Report, changes []Change) error {
-	gate := junitGate{exitCode: ExitCodeForChanges(changes), newProblems: map[string]bool{}}
-	for i, change := range changes {
-		if ExitCodeForChanges(changes[i:i+1]) != exitOK {
+	gate := junitGate{exitCode: report.ExitCodeForChanges(changes), newProblems: map[string]bool{}}
+	for _, change := range changes {
+		if change.failsGate() {
 			gate.newProblems[change.Key()] = true
 		}
 	}
@@ -165,16 +165,13 @@ func newJUnitReport(report Report, gate junitGate) junitReport {
 
 		element := testCase.toJUnit(report.options)
 		if gate.tolerates(testCase) {
-			element = element.asSkipped("known from an earlier run: ")
+			element = element.asKnown()
 		}
 		suitesByNode[node].add(element)
 	}
 
 	isRed := slices.ContainsFunc(suites, func(suite *junitSuite) bool { return suite.Failures+suite.Errors > 0 })
 	for _, element := range listRunErrorCases(report, !isRed && gate.exitCode != exitOK) {
-		if gate.exitCode == exitOK {
-			element = element.asSkipped("")
-		}
 		ensureSuite(checks.Vantage{})
 		suitesByNode[""].add(element)
 	}
@@ -207,11 +204,11 @@ func listRunErrorCases(report Report, needsError bool) []junitCase {
 	return []junitCase{newRunErrorCase(junitRunName, "the run has not passed: "+verdictHeadline(report)+": "+explainCounts(report))}
 }
 
-// asSkipped returns the test case with its failure or error, if any, turned into a skip whose message has the prefix.
-func (c junitCase) asSkipped(prefix string) junitCase {
+// asKnown returns the test case with its failure or error, if any, turned into a skip.
+func (c junitCase) asKnown() junitCase {
 	if problem := cmp.Or(c.Failure, c.Error); problem != nil {
 		c.Failure, c.Error = nil, nil
-		c.Skipped = &junitOutcomeElement{Type: problem.Type, Message: prefix + problem.Message, junitText: problem.junitText}
+		c.Skipped = &junitOutcomeElement{Type: problem.Type, Message: "known from an earlier run: " + problem.Message, junitText: problem.junitText}
 	}
 	return c
 }

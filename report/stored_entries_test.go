@@ -109,7 +109,7 @@ func TestNewFailureInAnOldIncidentIsNew(t *testing.T) {
 	earlier := reportOfFindings(Options{}, explanationOfUnit(checks.Warn, "services.logs", "the owner", "slapd")).KnownProblems()
 	report := explainedUnitReport()
 
-	assert.Equal(t, 1, ExitCodeForChanges(Compare(earlier, report)))
+	assert.Equal(t, 1, report.ExitCodeForChanges(Compare(earlier, report)))
 	assert.Regexp(t, `(?s): 1 new .* 1. ✗ slapd.*cause +on svc1, the owner`, renderChanges(t, earlier, report))
 }
 

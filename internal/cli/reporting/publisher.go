@@ -116,7 +116,7 @@ func (p *Publisher) exitCode(result report.Report) int {
 	case p.opts.isNagiosPlugin():
 		return result.NagiosExitCode()
 	case p.failsOnlyOnNew(result):
-		return report.ExitCodeForChanges(p.comparison.changes)
+		return result.ExitCodeForChanges(p.comparison.changes)
 	}
 	return result.ExitCode()
 }
