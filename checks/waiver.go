@@ -59,8 +59,8 @@ type Waiver struct {
 	Until   Date   `json:"until" yaml:"until"`
 	// Line is the waiver's line number in the configuration file.
 	Line int `json:"-" yaml:"-"`
-	// WrittenCheck is the check as the configuration file names it. For a custom check, that may be "site.NAME".
-	WrittenCheck string `json:"-" yaml:"-"`
+	// CustomID is "site.NAME" if the configuration file names the check like that, which must then be configured.
+	CustomID string `json:"-" yaml:"-"`
 }
 
 // UnmarshalYAML decodes a waiver, and returns an error if the waiver is incomplete. The error needs no line number,
@@ -72,7 +72,6 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	}
 
 	w.Line = node.Line
-	w.WrittenCheck = w.Check
 	w.Check, w.Target = TranslateOldCheckName(w.Check, w.Target)
 
 	if custom.IsID(w.Check) {
@@ -80,6 +79,7 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 		if !matchesWaiverPattern(w.Target, name) {
 			return fmt.Errorf("a waiver for %s has no target; to limit it to one node, use the key vantage", w.Check)
 		}
+		w.CustomID = w.Check
 		w.Check, w.Target = custom.CheckID, name
 	}
 

@@ -35,7 +35,7 @@ func LoadForRun(suite checks.Suite, paths ...string) (Config, error) {
 func (c Config) ValidateCustomIDs(selection runner.Selection) error {
 	known := xslices.Map(CustomChecks(c.Settings), func(entry site.Entry) string { return custom.ID(entry.Name) })
 	skipped := xslices.Map(skipSetting.Value(c.Scope()), func(entry skipEntry) string { return entry.Check })
-	waived := xslices.Map(checks.Waivers.Value(c.Scope()), func(waiver checks.Waiver) string { return waiver.WrittenCheck })
+	waived := xslices.Map(checks.Waivers.Value(c.Scope()), func(waiver checks.Waiver) string { return waiver.CustomID })
 
 	for _, id := range slices.Concat(selection.RequestedNames(), selection.SkippedNames(), skipped, waived) {
 		if !custom.IsID(id) || slices.Contains(known, id) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"carbonio-check/internal/cli/notify"
-	"carbonio-check/internal/cli/statefile"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 )
@@ -89,16 +88,12 @@ func (n notifier) failedJob() string {
 	return n.commandJob()
 }
 
-// readNoticesFile returns the notices as they are stored. Without a readable file, an alert is merely repeated.
-func (n notifier) readNoticesFile() notices {
-	stored, _ := statefile.Read[notices](n.state.dirOf(noticesFileName), noticesFileName)
-	return stored
-}
-
-// readNotices returns the notices in today's form. Releases up to 0.9.0 stored no job, and left notices in the file after
-// their trouble had ended.
+// readNotices returns the stored notices. Without a readable file, an alert is merely repeated.
 func (n notifier) readNotices() notices {
-	stored := n.readNoticesFile().without(func(sent notice) bool { return sent.Job == "" && !sent.isRecent() })
+	stored := readStateFile[notices](n.state, noticesFileName)
+
+	// Releases up to 0.9.0 stored no job, and left notices in the file after their trouble had ended.
+	stored = stored.without(func(sent notice) bool { return sent.Job == "" && !sent.isRecent() })
 	for sent := range xslices.Pointers(stored) {
 		if sent.Job == "" && sent.DeadChannel == "" && (sent.Timer == n.opts.timer() || n.configErr != nil) {
 			sent.Job, sent.Timer = n.failedJob(), 0
@@ -108,10 +103,7 @@ func (n notifier) readNotices() notices {
 }
 
 func (n notifier) updateNotices(current notices) {
-	if slices.Equal(n.readNoticesFile(), current) {
-		return
-	}
-	if err := writeStateFile(n.state, noticesFileName, current); err != nil {
+	if err := updateStateFile(n.state, noticesFileName, current); err != nil {
 		n.env.Warn(err.Error())
 	}
 }

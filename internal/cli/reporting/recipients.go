@@ -6,11 +6,9 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
-	"reflect"
 	"strings"
 
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/cli/statefile"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 )
@@ -44,21 +42,15 @@ func (n notifier) recipientsFileName() string {
 // other user can have written it.
 func (n notifier) readRecipients() config.Recipients {
 	name := n.recipientsFileName()
-	dir := n.state.dirOf(name)
-	if machine.VerifyProtected(filepath.Join(dir, name)) != nil {
+	if machine.VerifyProtected(filepath.Join(n.state.dirOf(name), name)) != nil {
 		return config.Recipients{}
 	}
-
-	recipients, _ := statefile.Read[config.Recipients](dir, name)
-	return recipients
+	return readStateFile[config.Recipients](n.state, name)
 }
 
 // storeRecipients keeps the recipients of a configuration that has loaded.
 func (n notifier) storeRecipients() {
-	if reflect.DeepEqual(n.config.Recipients, n.readRecipients()) {
-		return
-	}
-	if err := writeStateFile(n.state, n.recipientsFileName(), n.config.Recipients); err != nil {
+	if err := updateStateFile(n.state, n.recipientsFileName(), n.config.Recipients); err != nil {
 		n.env.Warn(err.Error())
 	}
 }

@@ -6,11 +6,10 @@ package reporting
 import (
 	"cmp"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -86,17 +85,25 @@ func (d StateDir) dirOf(name string) string {
 	return d.path
 }
 
-// writeStateFile replaces one of the small files of the state.
-func writeStateFile[T any](d StateDir, name string, content T) error {
+// readStateFile returns the content of one of the small files of the state, or the zero value if it is unreadable.
+func readStateFile[T any](d StateDir, name string) T {
+	content, _ := statefile.Read[T](d.dirOf(name), name)
+	return content
+}
+
+// updateStateFile gives one of the small files the content, and moves it back from the spare directory if it can.
+func updateStateFile[T any](d StateDir, name string, content T) error {
+	if d.dirOf(name) == d.path && reflect.DeepEqual(readStateFile[T](d, name), content) {
+		return nil
+	}
+
 	err := statefile.Write(d.path, name, content)
 	if err != nil && (d.makeSpare() != nil || statefile.Write(d.spare, name, content) != nil) {
 		return fmt.Errorf("%s cannot be written: %w", name, err)
 	}
 
-	if err == nil && d.hasSpare() {
-		if err := os.Remove(filepath.Join(d.spare, name)); !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	if err == nil && d.dirOf(name) == d.spare {
+		return os.Remove(filepath.Join(d.spare, name))
 	}
 	return nil
 }

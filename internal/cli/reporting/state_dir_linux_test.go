@@ -102,6 +102,9 @@ func TestAnErrorOnAFullDiskIsOneTrouble(t *testing.T) {
 		assert.Equal(t, []string{"1 " + invalidConfig}, s.every(time.Hour, s.daily, healthy, healthy))
 
 		disk.repair()
+		assert.Empty(t, s.daily(healthy).mails)
+
+		require.NoError(t, os.RemoveAll(os.Getenv(spareStateVariable)), "as a reboot does")
 		s.configure(mailOnlyConfig)
 		assert.Equal(t, []string{"1 " + checksRun}, s.every(time.Hour, s.daily, healthy, healthy))
 	})
