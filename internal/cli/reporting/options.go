@@ -2,7 +2,8 @@
 //
 // [Build] judges the observations. A [Publisher] writes the report to the outputs. With --changes the Publisher also
 // compares the report with the previous run and stores the run for the next comparison (changes.go).
-// [PublishAndNotify] also looks twice at a new failure (second_look.go), and sends the changes to people (notify.go).
+// [PublishAndNotify] also looks twice at a new failure (second_look.go), and sends the changes to people (notify.go),
+// as well as its own troubles (troubles.go). All of them keep their state in a [StateDir].
 package reporting
 
 import (
