@@ -3,6 +3,7 @@ package cli
 // This file ends a command that has not written its report, whatever the cause.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/report"
@@ -53,7 +55,8 @@ func prepareEnding(args []string, stdout *terminal.ErrorTrackingFile) ending {
 	return e
 }
 
-// finish reports the error of cmd on standard error and in each output that has no report, and returns the exit status.
+// finish reports the error of cmd on standard error and in each output that has no report, and with --notify to the
+// recipients. It returns the exit status.
 func (e ending) finish(cmd *cobra.Command, suite checks.Suite, err error) int {
 	status, isOnlyStatus := errors.AsType[app.ExitStatus](err)
 	if !isOnlyStatus {
@@ -89,6 +92,10 @@ func (e ending) finish(cmd *cobra.Command, suite checks.Suite, err error) int {
 		_ = output.WriteNotRun(e.stdout, e.stdoutFormat, onStdout) // The command's own error is the one to report.
 	}
 
+	if cmd.Flags().Lookup("notify") != nil && hasOutputs && slices.Contains(wordsBeforeDash(e.args), "--notify") {
+		e.notify(cmd, suite, err)
+	}
+
 	// Nagios would read the status 2 as CRITICAL. After a report, that is what it means.
 	if isPlugin && (isStdoutFree || !isOnlyStatus) {
 		return report.NagiosUnknown
@@ -104,6 +111,22 @@ func (e ending) replaceFiles(cmd *cobra.Command, suite checks.Suite, notRun repo
 			printError(err)
 		}
 	}
+}
+
+// notify sends the error to the recipients. The flag parser may have stopped before the flags that say where they are.
+func (e ending) notify(cmd *cobra.Command, suite checks.Suite, failure error) {
+	stateDir := defaultStateDir
+	for _, typed := range findFlagValues(e.args, "state", "") {
+		stateDir = cmp.Or(typed, stateDir)
+	}
+
+	configPaths := findFlagValues(e.args, "config", "c")
+	if len(configPaths) == 0 {
+		configPaths = listFlagValues(cmd, "config")
+	}
+
+	env, configErr := newConfiguredEnv(cmd, suite, &configPaths)
+	reporting.NotifyOfFailure(cmd.Context(), env, stateDir, newJob(cmd, configPaths, configErr), failure)
 }
 
 // printError writes err to standard error.

@@ -50,7 +50,7 @@ are still checked.`,
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
-			return checkFleet(cmd.Context(), env, opts, reportOpts, names, configErr)
+			return checkFleet(cmd.Context(), env, opts, reportOpts, names, newJob(cmd, opts.Probes.ConfigPaths, configErr))
 		},
 	}
 
@@ -77,9 +77,8 @@ are still checked.`,
 }
 
 // checkFleet runs the named modules and checks on all nodes, judges the observations together, and writes the report.
-// configErr is that of [newConfiguredEnv].
 func checkFleet(
-	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string, configErr error,
+	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string, job reporting.Job,
 ) error {
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
 		return err
@@ -98,7 +97,9 @@ func checkFleet(
 	}
 
 	opts.Probes.RoundTrips = observe.NewRoundTrips(env, opts.Probes, reportOpts.StateDir, names)
-	look := func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
+	job.Deadline = cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline)
+	job.RoundTrips = opts.Probes.RoundTrips
+	job.Look = func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
 		opts.Probes.Deadline = timeLimit
 		record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
 		if err != nil {
@@ -107,12 +108,5 @@ func checkFleet(
 		return reporting.Outcome{Report: reporting.Build(env.Suite, record, opts.Probes.ConfigPaths, reportOpts), Nodes: record.Nodes()}, nil
 	}
 
-	return reporting.PublishAndNotify(ctx, env, reportOpts, reporting.Job{
-		Names:       names,
-		ConfigPaths: opts.Probes.ConfigPaths,
-		ConfigErr:   configErr,
-		Deadline:    cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline),
-		Look:        look,
-		RoundTrips:  opts.Probes.RoundTrips,
-	})
+	return reporting.PublishAndNotify(ctx, env, reportOpts, job)
 }

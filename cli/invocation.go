@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
@@ -42,6 +43,13 @@ func describeInvocation(cmd *cobra.Command) invocation.Invocation {
 		InventoryCommand: repeatCommand(cmd, wordsWithInventory),
 		IsUnderSudo:      isUnderSudo(),
 	}
+}
+
+// newJob returns what the command line tells about the job of a command that has --notify. configPaths and configErr are
+// those of [newConfiguredEnv].
+func newJob(cmd *cobra.Command, configPaths []string, configErr error) reporting.Job {
+	words := slices.Concat(strings.Fields(cmd.CommandPath())[1:], namesBeforeDash(cmd))
+	return reporting.Job{Command: strings.Join(words, " "), ConfigPaths: configPaths, ConfigErr: configErr}
 }
 
 // repeatCommand returns a command line that runs the same checks as cmd, with the default output. It ends before "--".

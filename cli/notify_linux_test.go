@@ -133,6 +133,24 @@ func TestNotifyReportsAnInvalidConfiguration(t *testing.T) {
 	assert.NotContains(t, inboxes[webhookInbox], "polcy")
 }
 
+func TestNotifyReportsAMistakeInAFlag(t *testing.T) {
+	n := newNotifyingNode(t)
+	n.run(notifyArgs, 1, allInboxes...)
+
+	for _, mistake := range []string{"--skp dns", "--deadline 5", "--fail-on warning", "--timezone Europe/Rom", "--skip dnss", "-o junti"} {
+		mistyped := strings.Replace(notifyArgs, " ", " "+mistake+" ", 1)
+		_, inboxes := n.run(mistyped, 2, allInboxes...)
+		assert.Equal(t, 1, strings.Count(inboxes[webhookInbox], "the run has failed"), mistake)
+		n.run(mistyped, 2)
+
+		_, inboxes = n.run(notifyArgs, 1, allInboxes...)
+		assert.Contains(t, inboxes[webhookInbox], "the checks run again", mistake)
+	}
+
+	n.run(changesArgs+" --skp dns", 2)
+	n.run(notifyArgs+" --skp dns --help", 2)
+}
+
 func TestNotifyWithoutTheSection(t *testing.T) {
 	n := newNotifyingNode(t)
 	n.write("config.yaml", "")

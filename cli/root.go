@@ -76,7 +76,7 @@ func newRootCommand(suite checks.Suite, version string) *cobra.Command {
 			if err := rejectOutputOverInput(cmd, suite); err != nil {
 				return err
 			}
-			return checkThisNode(cmd.Context(), env, opts, names, configErr)
+			return checkThisNode(cmd.Context(), env, opts, names, newJob(cmd, opts.probes.ConfigPaths, configErr))
 		},
 	}
 
@@ -140,8 +140,7 @@ func (o rootOptions) allowsLazyGuards(selection runner.Selection) bool {
 }
 
 // checkThisNode runs the named modules and checks on this machine, judges the observations, and writes the report.
-// configErr is that of [newConfiguredEnv].
-func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string, configErr error) error {
+func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string, job reporting.Job) error {
 	if err := opts.validate(); err != nil {
 		return err
 	}
@@ -153,18 +152,12 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	roundTrips := observe.NewRoundTrips(env, opts.probes, opts.report.StateDir, names)
 	opts.probes.RoundTrips, opts.retry.RoundTrips = roundTrips, roundTrips
 
-	look := func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
+	job.Deadline, job.RoundTrips = opts.probes.Deadline, roundTrips
+	job.Look = func(ctx context.Context, timeLimit time.Duration) (reporting.Outcome, error) {
 		opts.probes.Deadline = timeLimit
 		return observeAndJudge(ctx, env, opts, names)
 	}
-	return reporting.PublishAndNotify(ctx, env, opts.report, reporting.Job{
-		Names:       names,
-		ConfigPaths: opts.probes.ConfigPaths,
-		ConfigErr:   configErr,
-		Deadline:    opts.probes.Deadline,
-		Look:        look,
-		RoundTrips:  roundTrips,
-	})
+	return reporting.PublishAndNotify(ctx, env, opts.report, job)
 }
 
 func observeAndJudge(ctx context.Context, env app.Env, opts rootOptions, names []string) (reporting.Outcome, error) {

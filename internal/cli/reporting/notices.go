@@ -4,7 +4,6 @@ package reporting
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/internal/cli/notify"
@@ -67,16 +66,7 @@ func (all notices) without(isDropped func(notice) bool) notices {
 func (n notifier) configJob() string { return "-c " + identifyConfig(n.job.ConfigPaths) }
 
 // commandJob stands for the runs of this command, which may fail while others work.
-func (n notifier) commandJob() string {
-	command := n.job.Names
-	switch n.opts.timer() {
-	case notify.OutagesTimer:
-		command = []string{"outages"}
-	case notify.FleetTimer:
-		command = slices.Concat([]string{"fleet"}, command)
-	}
-	return strings.Join(command, " ") + " " + n.configJob()
-}
+func (n notifier) commandJob() string { return n.job.Command + " " + n.configJob() }
 
 // failedJob returns the job that a failure of this run concerns.
 func (n notifier) failedJob() string {

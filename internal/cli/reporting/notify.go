@@ -30,8 +30,8 @@ const (
 
 // A Job is what a command does to get its report.
 type Job struct {
-	// Names are the subjects and checks on the command line.
-	Names       []string
+	// Command is the command line without its flags, such as "fleet dns".
+	Command     string
 	ConfigPaths []string
 	// ConfigErr is set if the configuration is already known to be unusable.
 	ConfigErr error

@@ -349,7 +349,7 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	}
 
 	started := time.Now()
-	result.err = PublishAndNotify(ctx, env, opts, Job{Names: scenes[0].only, ConfigPaths: configPaths, ConfigErr: s.configErr, Deadline: s.deadline, Look: look})
+	result.err = PublishAndNotify(ctx, env, opts, Job{Command: fmt.Sprint(timer, scenes[0].only), ConfigPaths: configPaths, ConfigErr: s.configErr, Deadline: s.deadline, Look: look})
 	result.took = time.Since(started)
 	result.inbox, result.stdout, result.stderr = s.takeInbox(), stdout.String(), stderr.String()
 	return result

@@ -5,16 +5,38 @@ package reporting
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"time"
 
+	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/x/xslices"
 )
 
+// A sentFailure is the error of a run that has done what it can to tell its recipients.
+type sentFailure struct{ error }
+
+func (f sentFailure) Unwrap() error { return f.error }
+
+// NotifyOfFailure sends the error of a command with --notify that has not come as far as [PublishAndNotify], as after a
+// mistake in a flag. The job needs no Look.
+func NotifyOfFailure(ctx context.Context, env app.Env, stateDir string, job Job, failure error) {
+	if _, isSent := errors.AsType[sentFailure](failure); isSent || !isFailure(failure) {
+		return
+	}
+
+	job.Look = func(context.Context, time.Duration) (Outcome, error) { return Outcome{}, failure }
+	_ = PublishAndNotify(ctx, env, Options{Notify: true, StateDir: stateDir}, job) // The caller reports the failure.
+}
+
 // sendFailure reports the error of a run, because silence would mean that nothing has changed. It returns that error.
 func (n notifier) sendFailure(ctx context.Context, failure error) error {
-	if !isFailure(failure) || len(n.config.Channels) == 0 {
+	if !isFailure(failure) {
 		return failure
+	}
+	if len(n.config.Channels) == 0 {
+		return sentFailure{failure}
 	}
 
 	current := n.readNotices()
@@ -25,7 +47,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 		current = current.with(noticeFor(channel))
 	}
 	n.updateNotices(current)
-	return failure
+	return sentFailure{failure}
 }
 
 // sendEndOfFailure tells the channels that know of a failed run that this one has finished. It reports whether it has reached

@@ -36,6 +36,8 @@ type Facts struct {
 	IsSecondary bool `json:"secondary,omitempty"`
 	// IsOfUnit is set if the problem belongs to a systemd unit.
 	IsOfUnit bool `json:"of_unit,omitempty"`
+	// IsAboutWaiver holds the trait [mark.AboutWaiver].
+	IsAboutWaiver bool `json:"about_waiver,omitempty"`
 	// IsEvent and IsInTransition hold the traits [mark.Event] and [mark.InTransition].
 	IsEvent        bool          `json:"event,omitempty"`
 	IsInTransition bool          `json:"in_transition,omitempty"`
