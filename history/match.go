@@ -40,7 +40,6 @@ func (u *problemUpdate) toChange() report.Change {
 	}
 
 	change.Result, change.News = u.current.Result, u.current.News
-	change.News.HasNewStatus = u.stored.isActive() && u.stored.Status != u.current.Status
 	if u.stored.isActive() && u.stored.News.AreKnown() {
 		change.FormerNews = u.stored.News
 	}

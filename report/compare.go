@@ -352,7 +352,7 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	}
 	if !wasRun { // Look on all nodes, because the check may have switched between platform-wide and per-node findings.
 		outcome, wasRun = x.byCheck[problem.Check]
-		if outcome.hasProblem && !problem.News.IsAboutWaiver {
+		if outcome.hasProblem {
 			return noChange, ""
 		}
 	}

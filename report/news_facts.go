@@ -37,7 +37,6 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 				IsSecondary:    isHeadAsSerious && !member.IsPeerOfHead() && member.Relation != incident.Cause,
 				IsOfUnit:       len(result.units) > 0,
 				IsEvent:        marks.Has(mark.Event) && member.Status == listed.Status && harm == news.Harmless,
-				IsAboutWaiver:  marks.Has(mark.AboutWaiver),
 				IsInTransition: marks.Has(mark.InTransition),
 				Reserve:        marks.Reserve(),
 				Failures:       marks.Failures(),

@@ -63,7 +63,7 @@ func (all notices) without(isDropped func(notice) bool) notices {
 }
 
 // configJob stands for all runs with this configuration. An error in it stops them all, and is one trouble.
-func (n notifier) configJob() string { return "-c " + identifyConfig(n.job.ConfigPaths) }
+func (n notifier) configJob() string { return "-c " + n.state.identifyConfig(n.job.ConfigPaths) }
 
 // commandJob stands for the runs of this command, which may fail while others work.
 func (n notifier) commandJob() string { return n.job.Command + " " + n.configJob() }

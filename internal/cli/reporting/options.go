@@ -104,7 +104,7 @@ func (o Options) rules(result report.Report) news.Rules {
 		RemindAfter:         o.RemindAfter,
 		RemindOfOutageAfter: o.RemindOfOutageAfter,
 		Kind:                o.Kind,
-		Config:              identifyConfig(result.Run.Config),
+		Config:              NewStateDir(o.StateDir).identifyConfig(result.Run.Config),
 	}
 }
 

@@ -145,6 +145,7 @@ var quarterEvents = []struct {
 			"WARNING mail.example.com: cannot notify the webhook",
 			noHeartbeat,
 			noHeartbeat,
+			"OK mail.example.com: alerts reach all recipients again",
 			"OK mail.example.com: Files runs again",
 		},
 	},
@@ -162,20 +163,21 @@ var quarterEvents = []struct {
 		},
 	},
 	{
-		name: "a waiver is misspelt for two runs, and then indented wrongly",
+		name: "a waiver is misspelt, then indented wrongly, and then removed",
 		play: func(_ *testing.T, q *quarter) {
 			q.configure(fullConfig + "waivers: [{chek: services.units}]")
-			q.passDays(healthy, healthy)
+			q.passDay(healthy)
 			q.configure(fullConfig + "waivers:\n  - check: services.units\n   reason: migration\n")
 			q.passDay(healthy)
 			q.configure(fullConfig)
+			q.passDay(healthy)
 		},
 		want: []string{
 			"UNKNOWN mail.example.com: cannot check, invalid configuration",
 			noHeartbeat,
 			"UNKNOWN mail.example.com: cannot check, invalid configuration",
 			noHeartbeat,
-			noHeartbeat,
+			"OK mail.example.com: the checks run again",
 		},
 	},
 	{

@@ -6,17 +6,10 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
-	"strings"
 
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 )
-
-// identifyConfig returns what tells one job's configuration from another's. It stays the same if the files are edited.
-func identifyConfig(paths []string) string {
-	return strings.Join(xslices.Map(paths, absolutePath), string(filepath.ListSeparator))
-}
 
 // loadConfig returns the section "notify". With an error in the configuration, it has only the channels that last loaded.
 func (n notifier) loadConfig() (config.Notify, error) {
@@ -35,7 +28,7 @@ func (n notifier) loadConfig() (config.Notify, error) {
 }
 
 func (n notifier) recipientsFileName() string {
-	return "recipients-" + shortHash(identifyConfig(n.job.ConfigPaths)) + ".json"
+	return "recipients-" + shortHash(n.state.identifyConfig(n.job.ConfigPaths)) + ".json"
 }
 
 // readRecipients returns the stored recipients, or none. Their file says where a secret is sent, so it counts only if no

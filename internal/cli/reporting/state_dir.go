@@ -16,6 +16,7 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/statefile"
 	"carbonio-check/internal/x/safepath"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 )
 
@@ -52,6 +53,22 @@ func absolutePath(path string) string {
 
 // shortHash returns a part of a file name that stands for the text.
 func shortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+
+// identifyConfig returns what tells one job's configuration files from another's. It stays the same if they are edited.
+// A file in the same tree as the state is named relative to it, because a CI server may move a workspace with both.
+func (d StateDir) identifyConfig(paths []string) string {
+	stateDir := absolutePath(d.path)
+	topDirOf := func(path string) string { return strings.Split(path+"/", "/")[1] }
+
+	names := xslices.Map(paths, func(path string) string {
+		path = absolutePath(path)
+		if relative, err := filepath.Rel(stateDir, path); err == nil && topDirOf(path) == topDirOf(stateDir) {
+			return relative
+		}
+		return path
+	})
+	return strings.Join(names, string(filepath.ListSeparator))
+}
 
 func (d StateDir) subdir(name string) StateDir {
 	return StateDir{path: filepath.Join(d.path, name), spare: filepath.Join(d.spare, name)}

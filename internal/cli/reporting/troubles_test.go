@@ -181,6 +181,16 @@ func TestAnotherConfigurationEndsNoProblem(t *testing.T) {
 	}
 }
 
+func TestWhichConfigurationsAreTheSame(t *testing.T) {
+	t.Chdir(t.TempDir())
+	identify := func(stateDir, path string) string { return NewStateDir(stateDir).identifyConfig([]string{path}) }
+
+	assert.Equal(t, identify("/builds/1/cache/state", "/builds/1/a.yaml"), identify("/srv/2/x/cache/state", "/srv/2/x/a.yaml"))
+	assert.Equal(t, identify("/builds/1/state", "/etc/a.yaml"), identify("/builds/2/x/state", "/etc/a.yaml"))
+	assert.Equal(t, identify("state", "./a.yaml"), identify(absolutePath("state"), absolutePath("a.yaml")))
+	assert.NotEqual(t, identify("/srv/state", "/srv/1/a.yaml"), identify("/srv/state", "/srv/2/a.yaml"))
+}
+
 func TestARenamedConfigurationEndsWhatItHasFound(t *testing.T) {
 	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		s.daily(filesStopped)

@@ -36,8 +36,6 @@ type Facts struct {
 	IsSecondary bool `json:"secondary,omitempty"`
 	// IsOfUnit is set if the problem belongs to a systemd unit.
 	IsOfUnit bool `json:"of_unit,omitempty"`
-	// IsAboutWaiver holds the trait [mark.AboutWaiver].
-	IsAboutWaiver bool `json:"about_waiver,omitempty"`
 	// IsEvent and IsInTransition hold the traits [mark.Event] and [mark.InTransition].
 	IsEvent        bool          `json:"event,omitempty"`
 	IsInTransition bool          `json:"in_transition,omitempty"`
@@ -53,8 +51,6 @@ type Facts struct {
 	IsRemoved bool `json:"-"`
 	// IsDeparture is set in the change that says that a node is gone. That change has no check.
 	IsDeparture bool `json:"-"`
-	// HasNewStatus is set in a change if the reader last heard of the problem with another status.
-	HasNewStatus bool `json:"-"`
 	// MayBeBehindBalancer holds the trait [mark.OfServedCertificate].
 	MayBeBehindBalancer bool `json:"-"`
 	// IsTooBusy is set if an overload has spoiled the result. The state keeps that, and SilentPorts, in its [Overload].
