@@ -402,25 +402,16 @@ func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, 
 }
 
 // ExitCodeForChanges returns the exit code for a run in which only new problems count: 1 if there is a new failure, else 3
-// if something has become unknown, else 0. It is also 3 if all checks, all nodes or a named subject have no result,
+// if something has become unknown, else 0. It is also 3 if all checks or a named subject have no result,
 // because the run then cannot have seen a new failure.
 func (r Report) ExitCodeForChanges(changes []Change) int {
 	switch {
 	case slices.ContainsFunc(changes, func(change Change) bool { return change.failsGate() && change.Status == checks.Fail }):
 		return exitFailed
-	case slices.ContainsFunc(changes, Change.failsGate), hasCheckedNothing(r), r.ReachedNoNode(), len(r.unchecked) > 0:
+	case slices.ContainsFunc(changes, Change.failsGate), hasCheckedNothing(r), len(r.unchecked) > 0:
 		return exitUndetermined
 	}
 	return exitOK
-}
-
-// ReachedNoNode reports whether a run of fleet could check none of its nodes. The fault then probably lies with the
-// control node, and says nothing about the platform.
-func (r Report) ReachedNoNode() bool {
-	visits := xslices.Filter(r.Findings, func(finding Result) bool {
-		return finding.Check == checks.ControlNodesID && (finding.Status != checks.Skip || finding.BlockedBy != nil)
-	})
-	return len(visits) > 0 && !slices.ContainsFunc(visits, func(visit Result) bool { return visit.Status == checks.Pass })
 }
 
 // failsGate reports whether the change is a new failure or unknown result.

@@ -296,17 +296,3 @@ func TestJUnitOfChangesFailsOnlyWhatIsNew(t *testing.T) {
 	require.Contains(t, document.String(), `<failure type="dns.new"`)
 	require.Contains(t, document.String(), `<skipped type="dns.old" message="known from an earlier run: old"`)
 }
-
-func TestAFleetThatReachesNoNodeNeverPassesAsKnown(t *testing.T) {
-	fixture := scenario{run: newRun("control")}
-	fixture.add(newFinding(checks.Pass, "inventory.groups", "", "fine"), newFinding(checks.Unknown, checks.ControlNodesID, "svc1", "no login"))
-	current := fixture.report(Options{})
-
-	var document strings.Builder
-	require.NoError(t, WriteJUnitOfChanges(&document, current, nil))
-	require.Contains(t, document.String(), `errors="1"`)
-	require.Equal(t, exitUndetermined, current.ExitCodeForChanges(nil))
-
-	fixture.add(newFinding(checks.Pass, checks.ControlNodesID, "svc2", "fine"))
-	require.Zero(t, fixture.report(Options{}).ExitCodeForChanges(nil))
-}

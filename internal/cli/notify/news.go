@@ -61,7 +61,7 @@ func Compose(update Update) (Message, bool) {
 	}
 	slices.SortStableFunc(w.items, func(a, b news.Item) int { return cmp.Compare(urgencyRank(a), urgencyRank(b)) })
 
-	if update.Report.ReachedNoNode() {
+	if ReachedNoNode(update.Report) {
 		return w.composeCannotCheck(), true
 	}
 
@@ -97,6 +97,15 @@ func urgencyRank(item news.Item) int {
 		isOpen,
 		true,
 	}, true)
+}
+
+// ReachedNoNode reports whether a run of fleet could check none of its nodes. The fault then probably lies with the
+// control node, and says nothing about the platform.
+func ReachedNoNode(result report.Report) bool {
+	visits := xslices.Filter(result.Findings, func(finding report.Result) bool {
+		return finding.Check == checks.ControlNodesID && (finding.Status != checks.Skip || finding.BlockedBy != nil)
+	})
+	return len(visits) > 0 && !slices.ContainsFunc(visits, func(visit report.Result) bool { return visit.Status == checks.Pass })
 }
 
 func (w newsWriter) composeCannotCheck() Message {
@@ -264,7 +273,7 @@ func validOr(text, fallback string) string {
 // describeNodes returns the nodes that have a fault. A fault without a node is that of the only one, or of the platform.
 func (w newsWriter) describeNodes(names []string) string {
 	if len(names) == 0 {
-		if vantages := w.Report.VantageNames(); len(vantages) == 1 && !w.Report.ReachedNoNode() && !isRemoteRun(w.Report) {
+		if vantages := w.Report.VantageNames(); len(vantages) == 1 && !ReachedNoNode(w.Report) && !isRemoteRun(w.Report) {
 			return describeNodes(vantages)
 		}
 		return wholePlatform
