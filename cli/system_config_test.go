@@ -29,15 +29,24 @@ func newBrokenRoot(t *testing.T) string {
 	return root
 }
 
-// useSystemConfig makes this machine a node from newBrokenRoot with the given system configuration.
-func useSystemConfig(t *testing.T, content string) {
+// useBrokenNode makes this machine a node from newBrokenRoot.
+func useBrokenNode(t *testing.T) {
 	t.Helper()
-	originalPath, originalHost := systemConfigPath, newLocalHost
-	t.Cleanup(func() { systemConfigPath, newLocalHost = originalPath, originalHost })
+	original := newLocalHost
+	t.Cleanup(func() { newLocalHost = original })
 
 	root := newBrokenRoot(t)
 	newLocalHost = func(_ string, timeout time.Duration) (checks.Host, error) { return machine.Local(root, timeout) }
-	systemConfigPath = filepath.Join(root, "config.yaml")
+}
+
+// useSystemConfig is like useBrokenNode, with the given system configuration.
+func useSystemConfig(t *testing.T, content string) {
+	t.Helper()
+	useBrokenNode(t)
+
+	original := systemConfigPath
+	t.Cleanup(func() { systemConfigPath = original })
+	systemConfigPath = filepath.Join(t.TempDir(), "config.yaml")
 	require.NoError(t, os.WriteFile(systemConfigPath, []byte(content), 0o600))
 }
 

@@ -24,7 +24,7 @@ func refusalOf(t *testing.T, root *cobra.Command, args ...string) string {
 }
 
 func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
-	useSystemConfig(t, "")
+	useBrokenNode(t)
 
 	for line, want := range map[string]string{
 		"check":                     `did you mean "carbonio-check all"?`,

@@ -265,6 +265,7 @@ func simulate(t *testing.T, config string, test func(*testing.T, *site)) {
 	suite, err := subjects.Assemble()
 	require.NoError(t, err)
 	s := &site{servers: startServers(t), dir: t.TempDir(), configName: "config.yaml", env: app.Env{Suite: suite}}
+	require.NoError(t, os.Chmod(s.dir, 0o700)) // A state that a group can write is not trusted.
 	t.Setenv(spareStateVariable, filepath.Join(s.dir, "spare"))
 	s.opts = Options{
 		Outputs:             []string{"tty"},
